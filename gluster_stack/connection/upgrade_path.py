@@ -13,6 +13,7 @@ from typing import Final
 import pulumi
 from gluster_sidecar import __version__
 from gluster_sidecar.contract import CLIENT_CONTAINER, RECOVERY_ANNOTATION, STATUS_NAME
+from gluster_sidecar.contract.pods import is_ready
 from gluster_sidecar.contract.releases import ASK, PARTS, PREVIOUS, Part, is_too_old
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
@@ -43,7 +44,7 @@ class _Running:
         """Leaves out pods that are not ready: they may be on a dead Kubernetes node, and never answer."""
         return any(
             container["name"] == self.part.container and container["image"] != image
-            for pod in filter(_is_ready, self.pods)
+            for pod in filter(is_ready, self.pods)
             for container in pod["spec"]["containers"]
         )
 
@@ -92,7 +93,7 @@ def _client_without_dns(kubectl: Kubectl, namespace: str, running: Sequence[_Run
         pod["metadata"]["name"]
         for group in running
         if group.part.container == CLIENT_CONTAINER and group.release == PREVIOUS
-        for pod in filter(_is_ready, group.pods[:PODS_ASKED])
+        for pod in filter(is_ready, group.pods[:PODS_ASKED])
     ]
     answers = (kubectl.execute(namespace, name, CLIENT_CONTAINER, _RESOLVE).strip() for name in old)
     try:
@@ -108,7 +109,7 @@ def _skips_a_release(group: _Running) -> bool:
 def _running(kubectl: Kubectl, namespace: str, part: Part) -> Iterator[_Running]:
     listed = kubectl.items(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": part.selector})
     for _, pods in part.by_image(listed):
-        yield _ask(kubectl, namespace, part, sorted(pods, key=_is_ready, reverse=True))
+        yield _ask(kubectl, namespace, part, sorted(pods, key=is_ready, reverse=True))
 
 
 def _ask(kubectl: Kubectl, namespace: str, part: Part, pods: Sequence[Object]) -> _Running:
@@ -121,11 +122,6 @@ def _ask(kubectl: Kubectl, namespace: str, part: Part, pods: Sequence[Object]) -
         else:
             return _Running(part, pods, release.strip())
     return _Running(part, pods, error=failure)
-
-
-def _is_ready(pod: Object) -> bool:
-    conditions = pod["status"].get("conditions") or ()
-    return any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
 
 
 def _is_recovering(kubectl: Kubectl, namespace: str) -> bool:

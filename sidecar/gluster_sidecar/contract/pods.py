@@ -9,6 +9,16 @@ def has_ended(pod: Mapping[str, Any]) -> bool:
     return (pod.get("status") or {}).get("phase") in ("Succeeded", "Failed")
 
 
+def conditions(item: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
+    """Returns those of a pod, a Node or a Job, by their type."""
+    return {entry["type"]: entry for entry in (item.get("status") or {}).get("conditions") or ()}
+
+
+def is_ready(item: Mapping[str, Any]) -> bool:
+    """For a pod or a Node."""
+    return conditions(item).get("Ready", {}).get("status") == "True"
+
+
 def node_name_of(pod: Mapping[str, Any]) -> str:
     """Also knows it for a pending pod of a DaemonSet, which names the Kubernetes node by affinity."""
     affinity = (pod["spec"].get("affinity") or {}).get("nodeAffinity") or {}
@@ -20,8 +30,7 @@ def node_name_of(pod: Mapping[str, Any]) -> str:
 
 def is_unreachable(node: Mapping[str, Any]) -> bool:
     """Whether the kubelet of this Node has stopped reporting."""
-    conditions = (node.get("status") or {}).get("conditions") or ()
-    return any(item["type"] == "Ready" and item["status"] == "Unknown" for item in conditions)
+    return conditions(node).get("Ready", {}).get("status") == "Unknown"
 
 
 def takes_pod(node: Mapping[str, Any], spec: Mapping[str, Any]) -> bool:

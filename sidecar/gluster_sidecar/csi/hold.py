@@ -126,7 +126,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     log.info("holds the mounts of %s", settings)
     around = InCluster(api, settings.namespace, os.environ.get(POD_VARIABLE, ""), node_pods.known, recorder)
     tables = StaleTables(settings.namespace)
-    keep_on("stale tables", tables.run, stop, lambda: None)
+    keep_on("stale tables", tables.run, stop)
     if hold(holder, folder, stop, around):
         tables.end()
         leftovers.after_holder(folder)
@@ -134,8 +134,8 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 
 def hold(holder: Holder, folder: Path, stop: threading.Event, around: Surroundings | None = None) -> bool:
     """Serves the plugin from this pod's turn until `stop`. Returns False if another pod does by then."""
-    keep_on("subpaths", holder.subpaths.run, stop, lambda: None)
-    keep_on("traffic", holder.traffic.run, stop, lambda: None)
+    keep_on("subpaths", holder.subpaths.run, stop)
+    keep_on("traffic", holder.traffic.run, stop)
     return Succession(holder, folder, stop, around or Surroundings()).run()
 
 

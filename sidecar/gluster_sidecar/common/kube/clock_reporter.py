@@ -45,7 +45,7 @@ class ClockReporter:
     _repeat_at: float = field(default=0.0, init=False)
 
     def start(self, stop: threading.Event) -> None:
-        keep_on("clock reporter", self._run, stop, lambda: None)
+        keep_on("clock reporter", self._run, stop)
 
     def _run(self, stop: threading.Event) -> None:
         pause = FIRST_SECONDS

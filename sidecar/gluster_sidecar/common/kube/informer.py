@@ -33,7 +33,7 @@ class Informer:
         api: Api,
         path: str,
         query: Mapping[str, str],
-        changed: Callable[[], None],
+        changed: Callable[[], None] = lambda: None,
         retry_seconds: float = 2,
         keep: Callable[[Object], Object] = lambda item: item,
     ) -> None:

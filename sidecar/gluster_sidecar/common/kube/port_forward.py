@@ -12,6 +12,7 @@ from typing import Any
 
 from kubernetes.stream.ws_client import PortForward
 
+from gluster_sidecar.contract.pods import is_ready
 from gluster_sidecar.errors import ApiError
 
 from .connection import Connection
@@ -31,8 +32,7 @@ def forward(
     @contextmanager
     def tunnel() -> Iterator[socket.socket]:
         for pod in connection.request("GET", pods, query, seconds)["items"]:
-            conditions = {entry["type"]: entry["status"] for entry in pod["status"].get("conditions", ())}
-            if conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]:
+            if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]:
                 address = f"{pods}/{pod['metadata']['name']}/portforward?ports={to}"
                 ports: Any = PortForward(connection.websocket(address, [V4], seconds), [to])
                 with closing(ports):

@@ -8,7 +8,6 @@ lock, and the child holds that lock until it exits.
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import os
 import time
 from collections.abc import Iterator
@@ -20,6 +19,7 @@ from typing import Final
 from gluster_sidecar.errors import SidecarError
 
 from . import processes
+from .file_locks import try_lock
 
 POLL_SECONDS: Final = 0.02
 """The interval between attempts to take the lock."""
@@ -69,18 +69,10 @@ def turn(lock: Path, seconds: float) -> Iterator[int]:
     handle = os.open(lock, os.O_RDONLY | os.O_CLOEXEC)
     try:
         end = time.monotonic() + seconds
-        while not _locked(handle):
+        while not try_lock(handle):
             if time.monotonic() >= end:
                 raise FileSystemTimeout("an earlier request to it has had no answer yet")
             time.sleep(POLL_SECONDS)
         yield handle
     finally:
         os.close(handle)
-
-
-def _locked(handle: int) -> bool:
-    try:
-        fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return False
-    return True

@@ -14,7 +14,10 @@ RESTART_SECONDS: Final = 3
 
 
 def keep_on(
-    name: str, run: Callable[[threading.Event], None], stop: threading.Event, forget: Callable[[], None]
+    name: str,
+    run: Callable[[threading.Event], None],
+    stop: threading.Event,
+    forget: Callable[[], None] = lambda: None,
 ) -> None:
     """Runs `run` in a thread. After an unexpected error, logs it, calls `forget` to withdraw the thread's
     reports, and restarts `run`. For processes whose exit would take down bricks or mounts."""

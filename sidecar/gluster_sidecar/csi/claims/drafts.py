@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import secrets
 import shutil
 import time
@@ -12,6 +11,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.system.file_locks import try_lock
 from gluster_sidecar.contract.claims import DATA, State
 
 from .copy_engine.tree_copy import CHECKPOINT
@@ -36,7 +36,7 @@ def locked(folder: Path, check: Callable[[], None]) -> Iterator[Path]:
         for draft in [*earlier, folder / f"{_PREFIX}{secrets.token_hex(4)}"]:
             draft.mkdir(0o700, exist_ok=True)
             lock = stack.enter_context((draft / "lock").open("a"))
-            while not (is_ours := _try_lock(lock.fileno())) and time.monotonic() < end:
+            while not (is_ours := try_lock(lock.fileno())) and time.monotonic() < end:
                 check()
                 time.sleep(1)
             if is_ours:
@@ -44,13 +44,6 @@ def locked(folder: Path, check: Callable[[], None]) -> Iterator[Path]:
         check()
         remove(folder, but=draft)
         yield draft
-
-
-def _try_lock(handle: int) -> bool:
-    with contextlib.suppress(BlockingIOError):
-        fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        return True
-    return False
 
 
 def remove(folder: Path, but: Path | None = None) -> None:

@@ -17,6 +17,8 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import IO, Final
 
+from gluster_sidecar.common.system.file_locks import try_lock
+
 from . import tree
 
 log = logging.getLogger(__name__)
@@ -70,7 +72,7 @@ def _acquire(place: Path, say: Callable[[str], None]) -> IO[str] | None:
         place.mkdir(0o700)
     with tree.unless_gone(), ExitStack() as stack:
         lock = stack.enter_context((place / _LOCK).open("a"))
-        if not _try_lock(lock):
+        if not try_lock(lock.fileno()):
             say("Waiting for another Job that does the same")
             fcntl.flock(lock, fcntl.LOCK_EX)
         if _is_current(lock, place):
@@ -91,15 +93,8 @@ def _retire_if_dead(place: Path) -> None:
         _retire(place)
     else:
         with (place / _LOCK).open("r+") as lock:
-            if _try_lock(lock) and _is_current(lock, place):
+            if try_lock(lock.fileno()) and _is_current(lock, place):
                 _retire(place)
-
-
-def _try_lock(lock: IO[str]) -> bool:
-    with suppress(BlockingIOError):
-        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        return True
-    return False
 
 
 def _is_current(lock: IO[str], place: Path) -> bool:

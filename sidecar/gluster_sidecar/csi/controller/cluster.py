@@ -60,9 +60,9 @@ class Cluster:
 
     def __init__(self, api: Api, namespace: str) -> None:
         self._api, self._driver = api, driver_name(namespace)
-        self._volumes = Informer(api, _VOLUMES, {}, _unheeded, keep=self._volume)
-        self._contents = Informer(api, _CONTENTS, {}, _unheeded, CRD_SECONDS, self._content)
-        self._claims = Informer(api, _CLAIMS, {}, _unheeded, keep=self._claim)
+        self._volumes = Informer(api, _VOLUMES, {}, keep=self._volume)
+        self._contents = Informer(api, _CONTENTS, {}, retry_seconds=CRD_SECONDS, keep=self._content)
+        self._claims = Informer(api, _CLAIMS, {}, keep=self._claim)
         self._leaving: dict[str, Object] = {}
         """The PVCs that are being deleted, by their volumes' names. They can be gone before the next task."""
 
@@ -225,10 +225,6 @@ def is_deleted(item: Object) -> bool:
         and item["spec"].get("persistentVolumeReclaimPolicy") == "Delete"
         and (item.get("status") or {}).get("phase") == "Released"
     )
-
-
-def _unheeded() -> None:
-    """The tasks look at the mirrors in their own time."""
 
 
 def _reduced(item: Object, handle: str | None, owner: Object | None) -> Object:

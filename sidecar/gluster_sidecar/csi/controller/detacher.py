@@ -14,6 +14,7 @@ from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.claims import claims_of
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
 from gluster_sidecar.contract.attachments import FORGET_SECONDS, LEASE_LABEL, OUT_OF_SERVICE
+from gluster_sidecar.contract.pods import is_ready
 from gluster_sidecar.errors import ApiError
 
 log = logging.getLogger(__name__)
@@ -39,7 +40,7 @@ class Detacher:
         self._api, self._warn, self._clock = api, warn, clock
         self._attachments = Attachments(api, namespace)
         self._leases = self._attachments.informer(LEASE_LABEL)
-        self._nodes = Informer(api, "/api/v1/nodes", {}, lambda: None, keep=_node)
+        self._nodes = Informer(api, "/api/v1/nodes", {}, keep=_node)
         self._fenced_at: dict[str, float] = {}
         """Since when each fence has been in its present state, by its name."""
         self._states: dict[str, tuple[str, bool]] = {}
@@ -111,11 +112,5 @@ class Detacher:
 
 def _node(node: Object) -> Object:
     """As in Kubernetes, the taint alone is not enough: a kubelet that answers stops its pods itself."""
-    conditions = {
-        condition["type"]: condition["status"] for condition in node["status"].get("conditions") or ()
-    }
     has_taint = any(taint["key"] == OUT_OF_SERVICE for taint in node["spec"].get("taints") or ())
-    return {
-        "name": node["metadata"]["name"],
-        "is_in_service": conditions.get("Ready") == "True" or not has_taint,
-    }
+    return {"name": node["metadata"]["name"], "is_in_service": is_ready(node) or not has_taint}

@@ -18,6 +18,7 @@ from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.claims import claims_of
 from gluster_sidecar.contract import FIELD_MANAGER, REMOUNTED_REASON, SUBPATH_GONE_REASON
+from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 
 log = logging.getLogger(__name__)
@@ -110,7 +111,7 @@ class Evictions:
         namespace, name, uid = pod
         found = self._api.get(path := f"/api/v1/namespaces/{namespace}/pods/{name}")
         meta = found["metadata"]
-        is_over = "deletionTimestamp" in meta or found["status"].get("phase") in ("Succeeded", "Failed")
+        is_over = "deletionTimestamp" in meta or has_ended(found)
         if meta["uid"] != uid or is_over or not (claim := dead_claim(found, ours, remounted, container)):
             return True
         if not any(owner.get("controller") for owner in meta.get("ownerReferences") or ()):
@@ -138,7 +139,7 @@ class Evictions:
 
 def _events(api: Api, reason: str) -> Informer:
     query = {"fieldSelector": f"reason={reason},source={FIELD_MANAGER}"}
-    return Informer(api, "/api/v1/events", query, lambda: None, keep=_summary)
+    return Informer(api, "/api/v1/events", query, keep=_summary)
 
 
 def _summary(event: Object) -> Object:

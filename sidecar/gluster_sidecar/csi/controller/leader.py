@@ -162,7 +162,7 @@ class Leader:
                         stop.wait(3)
                     stop.wait(max(0.0, seconds - 0.2))
 
-        keep_on(name, run, stop, lambda: None)
+        keep_on(name, run, stop)
 
     def _load(self) -> None:
         term, is_old = self._term, time.monotonic() - self._loaded_at > RELOAD_SECONDS

@@ -64,7 +64,7 @@ class Collector:
         core = f"/api/v1/namespaces/{namespace}"
         self._path = f"{core}/configmaps/{TRAFFIC_NAME}"
         selector = {"labelSelector": f"name in ({CLIENT},{PLUGIN})"}
-        self._pods = Informer(api, f"{core}/pods", selector, lambda: None, keep=_pod)
+        self._pods = Informer(api, f"{core}/pods", selector, keep=_pod)
         self._readings: Readings | None = None
         self._written: Report | None = None
         self.samples: Samples = {}

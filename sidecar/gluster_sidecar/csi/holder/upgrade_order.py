@@ -99,7 +99,7 @@ class InCluster(Surroundings):
 
     def _new_informer(self) -> Informer:
         path, query = f"/api/v1/namespaces/{self._namespace}/pods", {"labelSelector": f"name={CLIENT}"}
-        return Informer(self._api, path, query, lambda: None, keep=lambda item: {"pod": client_pod(item)})
+        return Informer(self._api, path, query, keep=lambda item: {"pod": client_pod(item)})
 
     def _pods(self) -> list[ClientPod]:
         return [item["pod"] for item in self._informer.known() or () if not item["pod"].has_ended]

@@ -62,7 +62,7 @@ def main() -> int:
             print(f"csi plugin: {problem}", file=sys.stderr)
         return 2
     for service in (word.removeprefix(KNOCK_AT) for word in sys.argv if word.startswith(KNOCK_AT)):
-        keep_on("knocks", partial(keep_knocking, service, node_name), stop, lambda: None)
+        keep_on("knocks", partial(keep_knocking, service, node_name), stop)
     return run(settings, api, node_name, stop)
 
 
@@ -83,7 +83,7 @@ def run(settings: Settings, api: Api, node_name: str, stop: threading.Event) -> 
             stop.set()
 
     attacher = Attacher(api, settings.namespace, node_name, folder / leftovers.RECORD, partial(ask, rpc.PING))
-    keep_on("attachments", attacher.run, stop, lambda: None)
+    keep_on("attachments", attacher.run, stop)
     node = Node(node_name, settings.volume_name, ask, attacher)
     services = {
         grpc_server.IDENTITY: Identity(name, node.is_ready).methods(),
@@ -93,7 +93,7 @@ def run(settings: Settings, api: Api, node_name: str, stop: threading.Event) -> 
     servers = [grpc_server.server(socket, services)]
     keeper = Keeper(folder / rpc.SOCKET)
     rpc.Server(folder / KEEPER_SOCKET, keeper.methods()).started()
-    keep_on("keeper", keeper.run, stop, lambda: None)
+    keep_on("keeper", keeper.run, stop)
     health = serve_text(PLUGIN_HEALTH_PORT, partial(_answer, folder / rpc.SOCKET), look_seconds=0.5)
     registration = grpc_server.registration_services(name, str(socket), on_registration)
     announced = Path(registration_socket(settings.namespace, kubelet))

@@ -20,6 +20,7 @@ from gluster_sidecar.common.kube.event_recorder import LONGEST
 from gluster_sidecar.common.kube.parse.backup import BackupState, backup_state
 from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import REPORT_KEY, Outcome, Report, Running, Verb
+from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.errors import ApiError, Conflict
 
 from .restic import Say
@@ -50,7 +51,7 @@ class BackupLock:
             report, holder = state.report, state.report.running
             if holder and holder.pod != self.pod:
                 pod = find(self.api, f"/api/v1/namespaces/{self.namespace}/pods/{holder.pod}")
-                if pod is None or pod["status"].get("phase") in ("Succeeded", "Failed"):
+                if pod is None or has_ended(pod):
                     report = replace(report, ended=(*report.ended, holder.pod)[-MOST_ENDED:])
                 elif not self._is_abandoned(pod):
                     if awaited != holder.pod:

@@ -4,7 +4,6 @@ one line of JSON. Every verb can be repeated."""
 from __future__ import annotations
 
 import errno
-import fcntl
 import json
 import sys
 from datetime import UTC, datetime
@@ -13,6 +12,7 @@ from typing import Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.formats.recovery import BUSY, Answer, Request, Verb
+from gluster_sidecar.common.system.file_locks import try_lock
 from gluster_sidecar.common.system.volume_mount import mounted
 from gluster_sidecar.contract import RUN_DIRECTORY
 from gluster_sidecar.csi.claims.volume import Volume
@@ -66,9 +66,7 @@ def _run(verb: str, volume: str, brick: str, _dash: str) -> Answer:
     if verb == Verb.SURVEY:
         return survey(Path(brick), request)
     with LOCK.open("a") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
+        if not try_lock(lock.fileno()):
             return Answer(BUSY)
         with mounted("localhost", volume, ["--xlator-option=fuse.claims=managed"]) as root:
             return perform(Verb(verb), Path(brick), root, request)

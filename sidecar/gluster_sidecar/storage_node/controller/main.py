@@ -105,7 +105,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         documents=documents.objects,
         controllers=Informer(api, f"{core}/replicationcontrollers", ours, wake.set),
         claims=Informer(api, f"{core}/persistentvolumeclaims", ours, wake.set),
-        kube_nodes=Informer(api, node_watcher.NODES, {}, lambda: None, keep=node_watcher.for_placement),
+        kube_nodes=Informer(api, node_watcher.NODES, {}, keep=node_watcher.for_placement),
         volume=lambda name: _volume(api, name),
     )
     outbox = EventRecorder(api, identity.pod_name, REPEATED_SECONDS)
@@ -114,8 +114,11 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     secrets = SecretWatch(api, settings.namespace)
     keys = NodeKeys(api, settings, f"node-{identity.node}", secrets.latest)
 
+    def leads() -> bool:
+        return lease.held(clock.now())
+
     def measure() -> Samples:
-        maps = documents.known() if lease.held(clock.now()) else None
+        maps = documents.known() if leads() else None
         return {**scrape.of(identity.node), **scrape.of_backups(maps or ()), **scrape.of_clocks(maps or ())}
 
     users = Users(api, settings, to_users)
@@ -139,16 +142,14 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     logs.keep_bounded(loop.stop)
     outbox.start()
     to_users.start()
-    released_volumes.keep_free(api, settings.namespace, lambda: loop.lease.held(clock.now()), loop.stop)
+    released_volumes.keep_free(api, settings.namespace, leads, loop.stop)
     jobs = JobWatcher(api, settings, Events(outbox, settings.namespace))
-    jobs.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
+    jobs.start(documents.objects, leads, loop.stop)
     dead_nodes = DeadNodeWatcher(api, settings.namespace, Events(outbox, settings.namespace))
-    dead_nodes.start(lambda: pods.known() or [], lambda: loop.lease.held(clock.now()), loop.stop)
-    WorkloadWatcher(api, settings, to_users).start(
-        lambda: loop.lease.held(clock.now()), loop.stop, lambda: loop.is_sealed
-    )
+    dead_nodes.start(lambda: pods.known() or [], leads, loop.stop)
+    WorkloadWatcher(api, settings, to_users).start(leads, loop.stop, lambda: loop.is_sealed)
     clocks = ClockWatcher(api, settings.namespace)
-    clocks.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
+    clocks.start(documents.objects, leads, loop.stop)
     ClockReporter(api, settings.namespace, identity.pod_name, clock_skew.record).start(loop.stop)
     daemon_watcher.follow(wake.set, loop.stop)
     if settings.access == KUBE_NODES:

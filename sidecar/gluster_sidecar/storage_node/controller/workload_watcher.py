@@ -55,7 +55,7 @@ class WorkloadWatcher:
 
         def run() -> None:
             while not stop.wait(EVERY_SECONDS):
-                informer = Informer(self._api, self._path, self._ours, lambda: None, keep=_reduced)
+                informer = Informer(self._api, self._path, self._ours, keep=_reduced)
                 while leads() and not stop.is_set():
                     began = time.monotonic()
                     if (items := informer.known()) is not None:

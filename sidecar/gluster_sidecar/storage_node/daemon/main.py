@@ -112,7 +112,7 @@ def main() -> int:
         Path(START_FILE).unlink(missing_ok=True)
     marker = DirtyMarker(disk, settings.volume_name)
     # Start before glusterd, because copies that lost power together wait for each other's marks.
-    keep_on("dirty marker", marker.run, stop, lambda: None)
+    keep_on("dirty marker", marker.run, stop)
     tls_marker = TlsRequiredMarker(disk)
     tls_marker.restore()  # before the sidecar lets glusterd start, so that it fetches the keys first
     await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
@@ -131,10 +131,10 @@ def main() -> int:
     if settings.access == KUBE_NODES:
         firewall.close(stop)
         keep_on("firewall", firewall.run, stop, firewall.distrust)
-        keep_on("exposure listener", exposure.run, stop, lambda: None)
+        keep_on("exposure listener", exposure.run, stop)
     else:
         firewall.open()
-    keep_on("TLS marker", tls_marker.run, stop, lambda: None)
+    keep_on("TLS marker", tls_marker.run, stop)
     restart = Path(RESTART_FILE)
 
     def mend(in_vain: bool) -> None:
@@ -154,14 +154,14 @@ def main() -> int:
     )
     # Each runs in its own thread, so that a hung disk does not block the supervision of glusterd.
     keep_on("liveness probe", watcher.run, stop, watcher.take_back)
-    keep_on("disk probe", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
+    keep_on("disk probe", probe.run, stop)  # while it does not run, the disk counts as hanging
     keep_on("pending heal reporter", reporter.run, stop, lambda: reporter.file.unlink(missing_ok=True))
     failures = RebalanceFailureReporter(log_of(settings.volume_name))
-    keep_on("rebalance failure reporter", failures.run, stop, lambda: None)
+    keep_on("rebalance failure reporter", failures.run, stop)
     waits = LockWaits(liveness.find_processes)
-    keep_on("lock wait reporter", waits.run, stop, lambda: None)
-    keep_on("checkpointer", checkpointer.run, stop, lambda: None)
-    keep_on("change log trimmer", partial(change_log.keep_trimmed, disk), stop, lambda: None)
+    keep_on("lock wait reporter", waits.run, stop)
+    keep_on("checkpointer", checkpointer.run, stop)
+    keep_on("change log trimmer", partial(change_log.keep_trimmed, disk), stop)
 
     def with_contents() -> list[str]:
         bricks = [line.partition(" ")[2] for line in reporter.bricks()]
@@ -169,10 +169,10 @@ def main() -> int:
         return [] if is_arbiter(state, settings.volume_name, own_host) else own
 
     keeper = Keeper(settings.volume_name, own_host, with_contents)
-    keep_on("sealer", keeper.seal_changes, stop, lambda: None)
-    keep_on("verifier", keeper.verify, stop, lambda: None)
-    keep_on("repairer", keeper.settle, stop, lambda: None)
-    keep_on("latency reporter", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
+    keep_on("sealer", keeper.seal_changes, stop)
+    keep_on("verifier", keeper.verify, stop)
+    keep_on("repairer", keeper.settle, stop)
+    keep_on("latency reporter", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop)
     logs.keep_bounded(stop)
     supervise(
         stop,

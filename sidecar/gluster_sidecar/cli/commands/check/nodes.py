@@ -10,6 +10,7 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source
 from gluster_sidecar.common.kube.paging import list_pages
 from gluster_sidecar.contract.kubelet import NO_NODES
+from gluster_sidecar.contract.pods import is_ready
 
 PAGE: Final = 100
 
@@ -46,13 +47,12 @@ def _requirements(client: Object) -> Iterator[str]:
 
 def _kube_node(node: Object) -> KubeNode:
     status, taints = node["status"], node["spec"].get("taints", ())
-    conditions = {entry["type"]: entry["status"] for entry in status.get("conditions", ())}
     addresses = (entry["address"] for entry in status.get("addresses", ()) if entry["type"] == "InternalIP")
     return KubeNode(
         name=node["metadata"]["name"],
         kernel=status["nodeInfo"]["kernelVersion"],
         architecture=status["nodeInfo"]["architecture"],
-        is_ready=conditions.get("Ready") == "True",
+        is_ready=is_ready(node),
         taints=frozenset(taint["key"] for taint in taints if taint["effect"] != "PreferNoSchedule"),
         address=next(addresses, ""),
     )

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from gluster_sidecar.common.kube import Object
-from gluster_sidecar.contract.pods import has_ended, node_name_of
+from gluster_sidecar.contract.pods import conditions, has_ended, is_ready, node_name_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,9 +28,8 @@ class ClientPod:
 
 def client_pod(item: Object) -> ClientPod:
     meta, spec, status = item["metadata"], item["spec"], item.get("status") or {}
-    conditions = {condition["type"]: condition for condition in status.get("conditions") or ()}
     state = (status.get("containerStatuses") or [{}])[0].get("state") or {}
-    cause = state.get("waiting") or state.get("terminated") or conditions.get("PodScheduled") or {}
+    cause = state.get("waiting") or state.get("terminated") or conditions(item).get("PodScheduled") or {}
     obstacle = ": ".join(filter(None, (cause.get("reason"), cause.get("message")))) or "Pending"
     return ClientPod(
         name=meta["name"],
@@ -38,7 +37,7 @@ def client_pod(item: Object) -> ClientPod:
         node_name=node_name_of(item),
         created=meta.get("creationTimestamp", ""),
         image=(spec.get("containers") or [{}])[0].get("image", ""),
-        is_ready=conditions.get("Ready", {}).get("status") == "True",
+        is_ready=is_ready(item),
         is_terminating="deletionTimestamp" in meta,
         obstacle="" if "running" in state else obstacle,
         has_ended=has_ended(item),

@@ -13,7 +13,7 @@ from gluster_sidecar.contract import (
     TEMPLATE_ANNOTATION,
 )
 from gluster_sidecar.contract.driver import ZONE_LABEL
-from gluster_sidecar.contract.pods import has_ended, takes_pod
+from gluster_sidecar.contract.pods import has_ended, is_ready, takes_pod
 from gluster_sidecar.contract.witnesses import is_witness
 
 
@@ -23,14 +23,13 @@ def pod(item: Object) -> Pod | None:
     number = (meta.get("labels") or {}).get(NODE_LABEL, "")
     if not number.isdecimal() or has_ended(item):
         return None
-    conditions = {c["type"]: c["status"] for c in status.get("conditions") or ()}
     return Pod(
         node=int(number),
         name=meta["name"],
-        created=datetime.fromisoformat(meta["creationTimestamp"].replace("Z", "+00:00")),
+        created=datetime.fromisoformat(meta["creationTimestamp"]),
         address=status.get("podIP" if is_witness(int(number)) else "hostIP"),
         running=status.get("phase") == "Running",
-        ready=conditions.get("Ready") == "True",
+        ready=is_ready(item),
         terminating="deletionTimestamp" in meta,
         uid=meta.get("uid", ""),
         template=(meta.get("annotations") or {}).get(TEMPLATE_ANNOTATION, ""),
