@@ -48,21 +48,22 @@ class GlusterClusterArgs:
     project: pulumi.Input[str] = ""
     """Google Cloud project of the disks; must be given unless `storage_class` is."""
     zone: str = ""
-    """Google Cloud zone of the disks and of the machines that use them; ignored if `zones` is set."""
+    """Google Cloud zone of the disks and of the Kubernetes nodes that use them; ignored if `zones` is set."""
     zones: Sequence[str] = ()
     """Zones of one region over which the copies of a file are spread."""
     storage_class: str = ""
-    """StorageClass that provides the nodes' disks. If empty, the stack declares Google persistent disks."""
+    """StorageClass that provides the storage nodes' disks. If empty, the stack declares Google persistent
+    disks."""
     node_count: int = 2
-    """Number of nodes, a multiple of `replication`. Each runs on its own machine."""
+    """Number of storage nodes, a multiple of `replication`. Each runs on its own Kubernetes node."""
     spare_count: int = 0
-    """Number of spare nodes beyond `node_count`. A spare replaces a node that stays down."""
+    """Number of spare storage nodes beyond `node_count`. A spare replaces a storage node that stays down."""
     replication: int = 2
     """Copies of every file. Each pair of copies gets a witness."""
     arbiter: bool = False
     """The third of three copies holds names and attributes only."""
     grace_seconds: int = 1800
-    """Seconds that a node may stay away before a spare replaces it."""
+    """Seconds that a storage node may stay away before a spare replaces it."""
     environment: str = "test"
     """Value of the pods' label `environment`."""
     namespace: str = ""
@@ -75,16 +76,17 @@ class GlusterClusterArgs:
     access: str = "machines"
     """Who may connect to glusterd and the bricks: this cluster's `machines`, or everybody (`open`)."""
     client_networks: Sequence[str] = ()
-    """Addresses and networks of clients outside of the cluster, which may connect as its machines do."""
+    """Addresses and networks of clients outside of the cluster, which may connect as its Kubernetes nodes
+    do."""
     encryption: str = ""
-    """Whether connections between machines are encrypted: `tls`, or not (`none`). Empty means `tls`, but a
-    cluster that admits outside clients must choose."""
+    """Whether connections between Kubernetes nodes are encrypted: `tls`, or not (`none`). Empty means `tls`,
+    but a cluster that admits outside clients must choose."""
     certificate_authority: str = ""
-    """Secret in the namespace, with `tls.crt` and `tls.key` of the authority that signs the machines'
+    """Secret in the namespace, with `tls.crt` and `tls.key` of the authority that signs the Kubernetes nodes'
     certificates. If empty, the cluster creates its own authority."""
     volume_name: str = "data"
     brick_name: str = "data"
-    """A node's disk is mounted at `/<brick_name>`."""
+    """A storage node's disk is mounted at `/<brick_name>`."""
     profile: str = "general"
     """Preset of volume options for a workload, one of `PROFILES`."""
     volume_options: Mapping[str, Any] = _texts()
@@ -106,25 +108,25 @@ class GlusterClusterArgs:
     disk_labels: Mapping[str, pulumi.Input[str]] = _texts()
     """Labels of the disks at Google, in addition to the stack's own."""
     disk_prefix: str = layout.DISK_PREFIX
-    """Node n's disk is `<disk_prefix>-node-<n>-disk`, unique in project and zone."""
+    """Storage node n's disk is `<disk_prefix>-node-<n>-disk`, unique in project and zone."""
     file_system: str = "ext4"
     protect_disks: bool = True
     """Makes Pulumi refuse any deletion that could lose data."""
     retain_disks: bool = False
-    """Leaves the disks at Google when a shrink or a destroy removes their nodes."""
+    """Leaves the disks at Google when a shrink or a destroy removes their storage nodes."""
     snapshot_hours: int = 0
     """Hours between two snapshots of each disk, 24 at most; 0 for none."""
     snapshot_days: int = 14
     """Days that a snapshot is kept."""
     image: pulumi.Input[str] = RELEASED_IMAGE
-    """The image, as the machines can pull it. Only a released package has a default."""
+    """The image, as the Kubernetes nodes can pull it. Only a released package has a default."""
     hold_op_version: bool = False
     """Keeps the operating version of GlusterFS after an upgrade, so that the old image still works."""
     image_pull_policy: str = "IfNotPresent"
     image_pull_secrets: Sequence[pulumi.Input[str]] = ()
-    """Names of Secrets in the namespace by which the machines may pull the image."""
+    """Names of Secrets in the namespace by which the Kubernetes nodes may pull the image."""
     architectures: Sequence[str] = ()
-    """CPU architectures that can run the image, such as amd64; empty if all machines can."""
+    """CPU architectures that can run the image, such as amd64; empty if all Kubernetes nodes can."""
     sleep_seconds: int = 5
     unhealthy_seconds: int = 15
     provisioning: bool = True
@@ -154,24 +156,25 @@ class GlusterClusterArgs:
     scrub_schedule: str = ""
     """When to compare all copies, as a cron schedule in UTC; empty for never."""
     scrub_rate: int = RATE
-    """MB a second that each node may read during a scheduled scrub."""
+    """MB a second that each storage node may read during a scheduled scrub."""
     backup: Mapping[str, pulumi.Input[str]] = _texts()
     """Backups of all claims: `repository`, and optionally `secret`, `schedule`, `keepDaily` and the other
     keys in docs/backup.md. Empty for none."""
     node_selector: Mapping[str, pulumi.Input[str]] = _texts()
-    """Labels that a machine must have to get a GlusterFS node."""
+    """Labels that a Kubernetes node must have to get a storage node."""
     client_node_selector: Mapping[str, pulumi.Input[str]] = _texts()
-    """Labels that a machine must have for its pods to be able to mount the volume."""
+    """Labels that a Kubernetes node must have for its pods to be able to mount the volume."""
     check_cluster: bool = True
-    """Makes `deploy` refuse a missing StorageClass, too few nodes, and a policy that forbids our pods."""
+    """Makes `deploy` refuse a missing StorageClass, too few Kubernetes nodes, and a policy that forbids our
+    pods."""
     cluster_domain: str = CLUSTER_DOMAIN
     """DNS suffix of the Services in this Kubernetes cluster."""
     kubelet_folder: str = KUBELET_FOLDER
-    """Root directory of the kubelet on the machines."""
+    """Root directory of the kubelet on the Kubernetes nodes."""
     tolerations: Sequence[Mapping[str, Any]] = ()
-    """Tolerations of the nodes' pods, as in a pod's manifest."""
+    """Tolerations of the storage nodes' pods, as in a pod's manifest."""
     priority_class: pulumi.Input[str] = ""
-    """Priority class of the nodes and the driver. If empty, they are `system-node-critical`."""
+    """Priority class of the storage nodes and the driver. If empty, they are `system-node-critical`."""
     glusterd_requests: Mapping[str, Any] = _texts(cpu="100m", memory="256Mi")
     """Resource requests of glusterd and its bricks."""
     glusterd_limits: Mapping[str, Any] = _texts()
@@ -197,7 +200,7 @@ class GlusterClusterArgs:
             object.__setattr__(self, "create_namespace", self.create_namespace or True)  # a bad value stays
 
     def settings(self) -> Settings:
-        """The sidecar's settings. Holds nothing that changes with the number of nodes."""
+        """The sidecar's settings. Holds nothing that changes with the number of storage nodes."""
         return Settings(
             pod_labels=layout.shared_labels(self.environment),
             sleep_seconds=self.sleep_seconds,
@@ -225,14 +228,14 @@ class GlusterClusterArgs:
         return self.access == KUBE_NODES and not self.is_encrypted()
 
     def server(self) -> str:
-        """The name by which clients find the nodes."""
+        """The name by which clients find the storage nodes."""
         return f"{self.cluster_name}.{self.namespace}.svc.{self.cluster_domain}"
 
     def claim_class_name(self) -> str:
         return self.claim_class or layout.claim_class(self.namespace)
 
     def nodes(self) -> tuple[layout.Node, ...]:
-        """All nodes in the order of their numbers, the spares last."""
+        """All storage nodes in the order of their numbers, the spares last."""
         return layout.nodes(
             self.node_count,
             self.namespace,
@@ -257,7 +260,7 @@ class GlusterClusterArgs:
         return max(self.witness_size_gb, share, min(SMALLEST_WITNESS_GB, self.disk_size_gb))
 
     def zone_names(self) -> tuple[str, ...]:
-        """Returns the zones in node order, or one empty name if a node may be in any zone."""
+        """Returns the zones in node order, or one empty name if a storage node may be in any zone."""
         return tuple(self.zones) or ("" if self.storage_class else self.zone,)
 
     def options(self) -> dict[str, str]:

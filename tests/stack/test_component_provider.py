@@ -41,7 +41,7 @@ def test_inputs_match_the_arguments_with_descriptions_and_plain_flags(resource: 
         assert one.get("plain", False) is (item.name not in LATE), (
             "names and counts must be known in a preview"
         )
-    assert inputs["graceSeconds"]["description"].startswith("Seconds that a node may stay away")
+    assert inputs["graceSeconds"]["description"].startswith("Seconds that a storage node may stay away")
 
 
 def test_outputs_are_those_of_the_program(resource: dict[str, Any]) -> None:

@@ -93,7 +93,7 @@ class Api:
         self._pool, self._trusted = _connections(context), text
 
     def _credentials(self) -> dict[str, str]:
-        """Rereads the token for each request: bound tokens rotate within the hour (mistake 5)."""
+        """Rereads the token for each request: bound tokens rotate within the hour."""
         headers = {}
         if self._token_file is not None:
             try:

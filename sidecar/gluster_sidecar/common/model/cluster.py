@@ -155,7 +155,7 @@ class Cluster:
         The order prefers:
         1. Nodes in a pool, even if they are healing and not Ready. Invariant `blank-never-leads`: a node
            without state must not lead nodes with state, or two pools form that never merge.
-        2. Nodes whose sidecar is Ready, because a dead Kubernetes node's pod stays `Running` (mistake 7).
+        2. Nodes whose sidecar is Ready, because a dead Kubernetes node's pod stays `Running`.
         3. Nodes that stay, because glusterd cannot detach itself.
         4. Nodes with a brick.
         5. Nodes on the host network: a new peer could mistake a witness for its Kubernetes node.

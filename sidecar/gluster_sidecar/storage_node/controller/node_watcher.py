@@ -159,4 +159,4 @@ def follow(api: Api, settings: Settings, me: int) -> None:
 
     informer.start()
     witnesses.start()
-    threading.Thread(target=run, name="machines", daemon=True).start()
+    threading.Thread(target=run, name="Kubernetes nodes", daemon=True).start()

@@ -101,7 +101,7 @@ def keep_trimmed(disk: Path, stop: threading.Event) -> None:
             log.warning("cannot trim the record of changes: %s", error)
 
 
-def distrust(disk: Path) -> None:
+def mark_incomplete(disk: Path) -> None:
     """Declares the record of each brick on the disk incomplete until the brick starts. Raises OSError."""
     for brick in bricks_at(str(disk)):
         Path(brick, COMPLETE).unlink(missing_ok=True)

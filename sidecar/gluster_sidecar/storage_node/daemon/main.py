@@ -85,7 +85,7 @@ def main() -> int:
         renew_volume_files(state)
         checkpointer, own_host = Checkpointer(disk, boot_token()), settings.host(identity.node)
         if not checkpointer.kept_a_record():  # after a rollback, the record has a gap that it does not show
-            change_log.distrust(disk)
+            change_log.mark_incomplete(disk)
         if (unclean := checkpointer.unclean()) or not checkpointer.followed_seals():
             for brick in bricks_at(str(disk)):
                 Store(brick).distrust()

@@ -72,7 +72,7 @@ class RaiseOpVersion:
 
 @dataclass(frozen=True, slots=True)
 class AddBricks:
-    """Adds bricks, never with a replica count: growth must not change the volume type (mistake 19)."""
+    """Adds bricks, never with a replica count: growth must not change the volume type."""
 
     name: str
     bricks: tuple[str, ...]

@@ -108,7 +108,7 @@ DAMAGES: dict[str, Callable[[Brick], object]] = {
     "it begins too late": lambda brick: brick.complete_since(SINCE - change_log.REQUEST_SECONDS + 1),
     "a minute is unreadable": lambda brick: (brick.root / change_log.RECORD / str(NOW + 1)).touch(),
     "a parent lacks its handle": lambda brick: brick.handle("a").unlink(),
-    "another release ran": lambda brick: change_log.distrust(brick.root.parent),
+    "another release ran": lambda brick: change_log.mark_incomplete(brick.root.parent),
 }
 
 
