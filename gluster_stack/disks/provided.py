@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 import pulumi
+from gluster_sidecar.contract import ZONE_LABEL
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs, default
 from gluster_stack.disks.interface import Disk
-from gluster_stack.resources.scheduling import ZONE_KEY
 from gluster_stack.values.problems import Problem
 from gluster_stack.values.validators import Check, between, each
 
@@ -24,7 +24,7 @@ OF_OTHERS: Final = (
     *("disk_prefix", "file_system", "snapshot_hours", "retain_disks"),
 )
 """Fields that do not apply here, because the StorageClass determines them."""
-_NAMED: Final = each(r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?", f"value of the label {ZONE_KEY}")
+_NAMED: Final = each(r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?", f"value of the label {ZONE_LABEL}")
 
 
 def _zones(value: Any) -> str | None:

@@ -7,12 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
-from gluster_sidecar.contract import (
-    CLIENT,
-    TEMPLATE_ANNOTATION,
-    MemberKey,
-    controller_name,
-)
+from gluster_sidecar.contract import CLIENT, TEMPLATE_ANNOTATION, MemberKey, controller_name
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
 from gluster_sidecar.contract.pods import has_ended, node_name_of
 

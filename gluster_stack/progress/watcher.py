@@ -20,14 +20,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import (
-    CLUSTER_LABEL,
-    KIND_LABEL,
-    PLAN_NAME,
-    SETTLED_NAME,
-    Kind,
-    SettledKey,
-)
+from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL, PLAN_NAME, SETTLED_NAME, Kind, SettledKey
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.admission.deletion import abandon_command

@@ -17,13 +17,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import pod
 from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.rbac import NAME as SIDECARS
-from gluster_stack.resources.rbac import (
-    Rules,
-    allow,
-    declare_lease,
-    grant,
-    grant_everywhere,
-)
+from gluster_stack.resources.rbac import Rules, allow, declare_lease, grant, grant_everywhere
 from gluster_stack.resources.scheduling import mounting, non_preempting_class
 from gluster_stack.resources.traffic_report import declare_traffic_report
 from gluster_stack.values.outputs import when_known

@@ -22,7 +22,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import rbac
-from gluster_stack.resources.scheduling import KEEPS_NODE, OS_KEY, fitting, preferring, priority_class
+from gluster_stack.resources.scheduling import OS_KEY, fitting, preferring, priority_class
 from gluster_stack.values.outputs import when_known
 
 DAEMON_COMMAND: Final = ("python3", "-m", "gluster_sidecar.daemon")
@@ -55,7 +55,8 @@ def pod_template(
     """`mark` is `mark_of(args)`, which the sidecars use to find outdated pods. `zone`, if given, restricts
     the pod to that zone. It prefers `node_name`."""
     labels = {**layout.selector(node, args.environment), **layout.node_labels(node, args.cluster_name)}
-    annotations = {**KEEPS_NODE, contract.TEMPLATE_ANNOTATION: mark}
+    # A storage node requests little CPU, so an autoscaler would remove its Kubernetes node as idle.
+    annotations = {**jobs.KEEPS_NODE, contract.TEMPLATE_ANNOTATION: mark}
     if node.witness:  # a service mesh leaves out only pods on the host network by itself
         labels, annotations = {**labels, **jobs.POD_LABELS}, {**annotations, **jobs.POD_ANNOTATIONS}
     return core.PodTemplateSpecArgs(

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLIENT, jobs, kubelet
+from gluster_sidecar.contract import CLIENT, kubelet
 from gluster_sidecar.contract.driver import ZONE_LABEL
 from pulumi_kubernetes.admissionregistration import v1 as admission
 from pulumi_kubernetes.core import v1 as core
@@ -28,9 +28,6 @@ HIGHEST_PRIORITY: Final = 1_000_000_000
 MOST_CRITICAL_PODS: Final = "100k"
 """More than any cluster needs: the quota must exist, but shall not limit."""
 
-KEEPS_NODE: Final = jobs.KEEPS_NODE
-"""A node requests little CPU, so an autoscaler would remove its Kubernetes node as idle and take a copy
-offline."""
 STAYS_TO_THE_END: Final = {"cluster-autoscaler.kubernetes.io/enable-ds-eviction": "false"}
 """The autoscaler would evict the driver together with the pods that still write through it."""
 
@@ -39,8 +36,6 @@ CLIENT_NOT_PREEMPTED: Final = "a client is not preempted by its successor of ano
 
 ARCHITECTURE_KEY: Final = "kubernetes.io/arch"
 OS_KEY: Final = "kubernetes.io/os"
-ZONE_KEY: Final = ZONE_LABEL
-NO_NODES: Final = kubelet.NO_NODES
 
 
 def priority_class(args: GlusterClusterArgs) -> pulumi.Input[str]:
@@ -56,7 +51,7 @@ def non_preempting_class(args: GlusterClusterArgs) -> str:
 def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs | None:
     """Selects the Kubernetes nodes that can run the image, in `zone` if given. Returns None if no restriction
     is needed: Google keeps pods off its Arm and Windows Kubernetes nodes with taints."""
-    wanted = {ARCHITECTURE_KEY: [*args.architectures], ZONE_KEY: [zone] if zone else []}
+    wanted = {ARCHITECTURE_KEY: [*args.architectures], ZONE_LABEL: [zone] if zone else []}
     if args.storage_class or args.architectures:
         wanted[OS_KEY] = ["linux"]
     return _only(_expressions("In", wanted))
@@ -83,7 +78,7 @@ def preferring(node_name: str, required: core.NodeAffinityArgs | None) -> core.N
 def mounting(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
     """Selects the Kubernetes nodes that can mount the volume. Meant for pods that tolerate all taints."""
     wanted = {ARCHITECTURE_KEY: [*args.architectures], OS_KEY: ["linux"]}
-    unwanted = {key: [value] for key, value in NO_NODES.items()}
+    unwanted = {key: [value] for key, value in kubelet.NO_NODES.items()}
     return _only([*_expressions("In", wanted), *_expressions("NotIn", unwanted)])
 
 

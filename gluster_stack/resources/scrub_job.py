@@ -16,9 +16,7 @@ from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources.admission_policy import (
-    declare_policy,
-)
+from gluster_stack.resources.admission_policy import declare_policy
 from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.pod import environment, job_template, pull_secrets, toleration, unprivileged
 from gluster_stack.resources.rbac import Rules, grant

@@ -5,10 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import (
-    DOMAIN,
-    endpoint_slice_name,
-)
+from gluster_sidecar.contract import DOMAIN, endpoint_slice_name
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.discovery import v1 as discovery
 

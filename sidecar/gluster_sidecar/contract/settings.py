@@ -179,8 +179,8 @@ class Settings:
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """Which of the cluster's nodes this pod is. Never guessed from addresses or host names
-    (mistakes 3 and 4 of the original): the pod's own manifest says it."""
+    """Which of the cluster's nodes this pod is. Never guessed from addresses or host names: the pod's own
+    manifest says it."""
 
     node: int = field(metadata={"variable": PREFIX + "NODE_NUMBER", "read": _integer(1, 100_000)})
     pod_name: str = field(metadata={"variable": PREFIX + "POD_NAME", "read": _SET})
@@ -201,12 +201,11 @@ def _read(
 ) -> dict[str, Any]:
     values: dict[str, Any] = {}
     problems: list[str] = []
-    required = {f.name for f in fields(kind)} - _with_default(kind)
     for item in fields(kind):
         variable = item.metadata["variable"]
         text = environ.get(variable, "")
         if not text:
-            if item.name in required:
+            if item.default is MISSING and item.default_factory is MISSING:
                 problems.append(f"{variable} is not set: the pod's manifest must name it")
             continue
         try:
@@ -220,7 +219,3 @@ def _read(
     if problems:
         raise SettingsError(problems)
     return values
-
-
-def _with_default(kind: type[Settings] | type[Identity]) -> set[str]:
-    return {f.name for f in fields(kind) if f.default is not MISSING or f.default_factory is not MISSING}

@@ -39,7 +39,6 @@ log = logging.getLogger(__name__)
 
 PUBLISH_SECONDS: Final = 20.0
 """How long a publish waits for a volume. After that the client keeps starting, and the kubelet retries."""
-LEAVE_LOOK_SECONDS: Final = 0.1
 
 
 class Holder:
@@ -140,12 +139,9 @@ class Holder:
     def is_in_use(self) -> bool:
         return bool(self._record.all())
 
-    def await_unpublished(self, seconds: float) -> None:
-        """Returns when nothing is published any more, or after `seconds`."""
-        end = time.monotonic() + seconds
-        while (left := self._record.all()) and time.monotonic() < end:
-            time.sleep(LEAVE_LOOK_SECONDS)
-        for target, use in left.items():
+    def warn_of_use(self) -> None:
+        """Before `stop`: logs what is still published."""
+        for target, use in self._record.all().items():
             log.warning("%s is still in use and loses %s for now", target, use.words())
 
     def stop(self) -> None:

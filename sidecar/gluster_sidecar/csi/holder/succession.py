@@ -148,7 +148,7 @@ class Succession:
             if time.monotonic() > tended + TEND_SECONDS:
                 tended = time.monotonic()
                 self._holder.tend()
-        self._holder.await_unpublished(0)
+        self._holder.warn_of_use()
         server.stop()
         self._holder.stop()
         return True

@@ -105,8 +105,7 @@ class Aside:
     @contextmanager
     def dropping(self, expected: Entry, folder: int) -> Iterator[None]:
         """Frees the name of a file that need not be kept, and removes the file after the block. A pod may
-        have
-        written to it since it was checked, so it is checked again where no pod finds it."""
+        have written to it since it was checked, so it is checked again where no pod finds it."""
         (held := self.folder / _HELD).mkdir(0o700, exist_ok=True)
         with tree.opened(held, (), os.O_RDONLY) as holder:
             os.rename(name := expected.names[-1], name, src_dir_fd=folder, dst_dir_fd=holder)

@@ -7,15 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
-from gluster_sidecar.common.formats.recovery import (
-    BUSY,
-    FROM_STDIN,
-    Answer,
-    Phase,
-    Recovery,
-    Request,
-    Verb,
-)
+from gluster_sidecar.common.formats.recovery import BUSY, FROM_STDIN, Answer, Phase, Recovery, Request, Verb
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import BACKUP_ANNOTATION

@@ -53,13 +53,7 @@ from .crash_cleanup import blamed_bricks, remove_half_made
 from .dirty_marking import DirtyMarker
 from .disk_probe import DiskProbe
 from .glusterd import GlusterdHandle, configuration, end_bricks, supervise
-from .glusterd_files import (
-    clients,
-    is_arbiter,
-    renew_volume_files,
-    repair_state,
-    set_aside_obsolete,
-)
+from .glusterd_files import clients, is_arbiter, renew_volume_files, repair_state, set_aside_obsolete
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
 from .lock_waits import LockWaits
 from .own_disk import check_disk, place_state

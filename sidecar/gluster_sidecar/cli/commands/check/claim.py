@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from gluster_sidecar.contract import CLUSTER_LABEL, CONTROLLER, driver_name
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.quantity import quantity
+from gluster_sidecar.operations.lookup import CLASSES
 
 from . import file_checks, manifests, requirements
 from .file_checks import EXPANDED_SIZE, FILES, SIZE, SNAPSHOT_FILES
@@ -27,7 +28,7 @@ class TrialClaim:
     def provision(self) -> Result:
         """Takes the stack's own class, because another might retain the volume."""
         api = self.sandbox.api
-        classes = api.get(requirements.CLASSES, {"labelSelector": CLUSTER_LABEL})["items"]
+        classes = api.get(CLASSES, {"labelSelector": CLUSTER_LABEL})["items"]
         ours = [item for item in classes if item["provisioner"] == driver_name(api.namespace)]
         if not (ours := [item for item in ours if item["reclaimPolicy"] == "Delete"]):
             return not_checked("The storage has no StorageClass.", "Switch the setting `provisioning` on.")

@@ -12,14 +12,13 @@ from gluster_sidecar.contract import DOMAIN, admission
 from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.kubelet import EVICTION_PERCENT
-from gluster_sidecar.operations.lookup import find
+from gluster_sidecar.operations.lookup import CLASSES, find
 
 from .nodes import KubeNode
 from .results import NAMED_NODES, Result, failed, not_checked, passed
 
 OLDEST_KUBERNETES: Final = "1.30"
 OLDEST_KERNEL: Final = "5.2"
-CLASSES: Final = "/apis/storage.k8s.io/v1/storageclasses"
 FOLDER_PROVISIONERS: Final = re.compile(r"local-path|host-?path|^openebs\.io/local$")
 """Those that hand out a folder of the node instead of a disk."""
 NETWORK_FILE_SYSTEMS: Final = re.compile(rf"nfs|^(efs|file|filestore|smb)\.csi\.|cephfs|{re.escape(DOMAIN)}$")

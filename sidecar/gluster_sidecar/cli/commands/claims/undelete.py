@@ -10,13 +10,7 @@ from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import BACKUP_ANNOTATION, CONTROLLER, RESTORING_ANNOTATION, driver_name
-from gluster_sidecar.contract.claims import (
-    CONTAINER,
-    OPERATOR_COMMAND,
-    Entry,
-    Restored,
-    view_name,
-)
+from gluster_sidecar.contract.claims import CONTAINER, OPERATOR_COMMAND, Entry, Restored, view_name
 from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find, new_title
 
 SECONDS: Final = 60.0

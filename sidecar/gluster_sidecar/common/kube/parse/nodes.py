@@ -7,11 +7,7 @@ from datetime import datetime
 
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Guarded, Pod
-from gluster_sidecar.contract import (
-    BRICKS_ANNOTATION,
-    NODE_LABEL,
-    TEMPLATE_ANNOTATION,
-)
+from gluster_sidecar.contract import BRICKS_ANNOTATION, NODE_LABEL, TEMPLATE_ANNOTATION
 from gluster_sidecar.contract.driver import ZONE_LABEL
 from gluster_sidecar.contract.pods import has_ended, is_ready, takes_pod
 from gluster_sidecar.contract.witnesses import is_witness

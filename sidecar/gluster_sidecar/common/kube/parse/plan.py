@@ -8,13 +8,7 @@ from typing import Final
 
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Member, Plan
-from gluster_sidecar.contract import (
-    ENCRYPTED,
-    PLAN_NAME,
-    PlanKey,
-    parse_nodes,
-    settled_mark,
-)
+from gluster_sidecar.contract import ENCRYPTED, PLAN_NAME, PlanKey, parse_nodes, settled_mark
 from gluster_sidecar.contract.third_copy import ARBITER, FULL
 from gluster_sidecar.contract.witnesses import is_witness
 

@@ -5,9 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from gluster_sidecar.common.kube import Object
-from gluster_sidecar.contract import (
-    Stage,
-)
+from gluster_sidecar.contract import Stage
 from gluster_sidecar.errors import ObservationError
 
 SHOWN: Final = 40
