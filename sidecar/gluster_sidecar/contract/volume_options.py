@@ -1,6 +1,6 @@
 """Volume options: those that every volume gets, and those that profiles and durability add. Pure.
 
-The user's `volumeOptions` override both. They were chosen with `make bench`: see docs/performance.md.
+The user's `volumeOptions` override both.
 """
 
 from __future__ import annotations

@@ -2,11 +2,13 @@
 
 import os
 import secrets
+import signal
 import stat
+from subprocess import Popen
 
 import pytest
 from gluster_sidecar.common.gluster.gfid import gfid_at
-from gluster_sidecar.common.gluster.pending_index import DIRTY, DIRTY_INDEX
+from gluster_sidecar.common.gluster.pending_index import ANYBODY, DIRTY, DIRTY_INDEX, scan
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
 from tests.integration.bare import await_bricks, bricks_away
@@ -86,11 +88,22 @@ def test_the_heal_keeps_what_a_reader_got(pool, names):
     assert on_mount(pool, names, contents) == healed(pool, names, contents)
 
 
-def test_a_copy_that_returns_does_not_bring_the_write_that_a_reader_missed(pool, names):
+def test_the_choice_blames_no_copy_while_another_is_away(pool, names):
+    """Copies that blamed each other would keep the leader from replacing a dead node."""
+    abandon_write(pool, names, offset=len(OLD))
+    with bricks_away(pool, READER, (3,), "brick"):
+        assert on_mount(pool, names, contents) == FILES * [OLD + b"last"]
+        for node in NODES:
+            assert scan(str(pool.files(node) / "data/brick")).blamed <= {ANYBODY}
+    assert healed(pool, names, contents) == FILES * [OLD + b"last"]
+
+
+def test_a_reader_discards_no_write_of_a_copy_that_is_away(pool, names):
+    """The others may have lost that write with their power, after it was acknowledged."""
     abandon_write(pool, names, offset=len(OLD))
     with bricks_away(pool, READER, (HOLDER,), "brick"):
         assert on_mount(pool, names, contents) == FILES * [OLD]
-    assert on_mount(pool, names, contents) == healed(pool, names, contents) == FILES * [OLD]
+    assert healed(pool, names, contents) == FILES * [OLD + b"last"]
 
 
 def test_a_mode_that_only_one_copy_got_reaches_all(pool, names):
@@ -106,3 +119,23 @@ def test_a_mode_that_only_one_copy_got_reaches_all(pool, names):
             pass
     assert on_mount(pool, names, mode) == FILES * [0o600]
     assert healed(pool, names, mode) == FILES * [0o600]
+
+
+def test_the_mark_of_a_copy_that_has_restarted_makes_no_lookup_wait_for_a_writer(pool, names):
+    name, client = names[0], pool.host_pid(WRITER, "glusterfs")
+    stale = pool.files(3) / "data/brick" / name
+    program = f"import os\nfile = os.open('/m/{name}', os.O_WRONLY)\nwhile True: os.pwrite(file, b'x', 0)"
+    with Popen([*pool.enter(WRITER), "python3", "-c", program]):
+        try:
+            wait_for("it writes", lambda: contents(stale).startswith(b"x"))
+            with bricks_away(pool, WRITER, (3,), "brick"):
+                wait_for(
+                    "that copy is blamed", lambda: scan(str(pool.files(1) / "data/brick")).blamed - {ANYBODY}
+                )
+            await_bricks(pool, READER, len(NODES))
+            os.kill(client, signal.SIGSTOP)
+            assert any(os.getxattr(stale, DIRTY))
+            assert pool.shell(READER, f"timeout -s KILL 60 stat -c %s /m/{name}").strip() == str(len(OLD))
+        finally:
+            os.kill(client, signal.SIGCONT)
+            pool.shell(WRITER, "pkill -f os.pwrit[e]")

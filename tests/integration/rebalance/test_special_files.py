@@ -51,3 +51,9 @@ def test_it_answers_after_its_move(pool, request, has_link_file, create, use, ex
         assert use(file) == expected
     finally:
         os.close(file)
+
+
+def test_its_attributes_are_found_by_its_name(pool):
+    folder = misplaced(pool, "named", "mkfifo $F && setfattr -n security.a -v a $F")
+    run_to_end(pool, REBALANCE, "force")
+    assert os.getxattr(pool.files(CLIENT) / "m" / folder.name / folder.file, "security.a") == b"a"
