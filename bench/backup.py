@@ -18,8 +18,8 @@ from gluster_sidecar.csi.claims.copy_engine.writer import Writer
 from gluster_sidecar.operations.backup.staging import Upload
 
 from bench.comparison import source_tree
-from bench.sidecars import scratch
 from lab.tools import apt
+from lab.trees import work_folder
 from tests.integration.backup.backups import Backups, Site, site_on
 
 SIZES: Final = (5_000, 50_000)
@@ -37,7 +37,7 @@ def report(say: Callable[[str], None], sizes: Sequence[int] = SIZES) -> None:
         "|---" * 7 + "|",
     ]
     for files in sizes:
-        with scratch() as folder, site_on(folder, "1x3", disk_size="8G") as site:
+        with work_folder() as folder, site_on(folder, "1x3", disk_size="8G") as site:
             source_tree.write(tree := folder / "tree", files)
             theirs, ours = _plain(site, tree), _of_claim(site, tree)
         for step, (seconds, memory) in ours.items():

@@ -24,9 +24,9 @@ from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.contract import CLAIMS_NAME, STATUS_NAME, driver_name
 from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State, directory
 
-from bench.sidecars import scratch
 from lab import tools
 from lab.standins.install import install
+from lab.trees import work_folder
 from tests.engine.paper_machines import api_as, network_of
 from tests.engine.project import Project
 from tests.integration.claims.provisioned import now
@@ -60,7 +60,7 @@ def report(say: Callable[[str], None], sizes: Sequence[int] = SIZES, rounds: int
 @contextmanager
 def _deployed() -> Iterator[tuple[Project, ControlPlane]]:
     found = tools.ensure(print)
-    with scratch() as folder:
+    with work_folder() as folder:
         home, bin_ = folder / "home", folder / "bin"
         for made in (bin_, folder / "plane"):
             made.mkdir()

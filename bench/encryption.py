@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import functools
 import json
+import secrets
 from collections.abc import Callable
+from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.common.firewall.rules import for_kube_nodes, parse, removal
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.contract.volume_options import COMMON
 
-from bench import table
+from bench import fio, table
 from bench.machines import CLIENT, SERVERS
 from bench.pool import Pool
-from bench.profiles import large_files, small_files
 
 VOLUME: Final = "data"
+FILES: Final = 400
+SCRIPT: Final = Path(__file__).parent / "small_files.py"
 KEYS: Final = """
 import json
 from gluster_sidecar.common.tls.certificates import new_authority, new_certificate
@@ -43,16 +46,29 @@ def compare(pool: Pool, rounds: int, say: Callable[[str], None]) -> None:
             pool.inside(number, "tee", f"{ENCRYPTION_FOLDER}/{name}", text=text)
     pool.create(VOLUME, COMMON)
 
-    def through(kind: str, measure: Callable[[Pool, str], dict[str, float]]) -> dict[str, float]:
+    def through(kind: str, measure: Callable[[Pool], dict[str, float]]) -> dict[str, float]:
         rules, stage = _LAYERS[kind]
         for number in SERVERS:
             pool.inside(number, "nft", "--file", "-", text=rules)
         pool.inside(CLIENT, "tee", f"{ENCRYPTION_FOLDER}/stage", text=str(stage))
-        return measure(pool, VOLUME)
+        return measure(pool)
 
     for title, unit, scale, measure in (
-        ("Small files (4 KiB), one process", "operations a second", 1.0, small_files),
-        ("Large files", "MB/s", 1e6, large_files),
+        ("Small files (4 KiB), one process", "operations a second", 1.0, _small_files),
+        ("Large files", "MB/s", 1e6, _large_files),
     ):
         found = table.in_turn(rounds, {k: functools.partial(through, k, measure) for k in _LAYERS})
         say("\n".join([f"{title}, median of {rounds} rounds:", *table.lines(unit, scale, found), ""]))
+
+
+def _small_files(pool: Pool) -> dict[str, float]:
+    """Works in a new folder, through two clients with empty caches."""
+    folder = secrets.token_hex(4)
+    with pool.mounted(VOLUME, "here") as here, pool.mounted(VOLUME, "there") as there:
+        pool.inside(CLIENT, "mkdir", f"{here}/{folder}")
+        return pool.run_script(SCRIPT, f"{here}/{folder}", f"{there}/{folder}", str(FILES))
+
+
+def _large_files(pool: Pool) -> dict[str, float]:
+    with pool.mounted(VOLUME) as here:
+        return fio.measure(pool.seen_from_here(here))

@@ -1,7 +1,7 @@
 """Machines that form a GlusterFS pool.
 
-The daemons are configured as shipped. No sidecar resets options, so one run can compare volumes with and
-without a profile.
+The daemons are configured as shipped. No sidecar resets options, so one run can compare volumes with
+different ones.
 """
 
 from __future__ import annotations

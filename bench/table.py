@@ -31,11 +31,3 @@ def lines(unit: str, scale: float, found: Mapping[str, Rates]) -> Sequence[str]:
         ratios = [f"{found[name][what] / rate:.2f}" for name in others]
         rows.append(f"| {what} | {rate / scale:,.0f} | " + " | ".join(ratios) + " |")
     return rows
-
-
-def plain(title: str, found: Mapping[str, Rates]) -> Sequence[str]:
-    """A Markdown table of the values themselves."""
-    rows = [f"| {title} | {' | '.join(found)} |", "|---" * (1 + len(found)) + "|"]
-    for what in next(iter(found.values())):
-        rows.append(f"| {what} | " + " | ".join(f"{rates[what]:.2f}" for rates in found.values()) + " |")
-    return rows

@@ -48,16 +48,6 @@ def rates(unit: str, found: Found, rows: Collection[str]) -> str:
     return markdown([unit, *found, *(f"{OURS} : {name}" for name in bases)], body)
 
 
-def pair(unit: str, found: Found) -> str:
-    """Two columns, their ratio, and its geometric mean over all rows."""
-    (name, first), (base, second) = found.items()
-    body = [
-        [row, f"{first[row]:,.0f}", f"{second[row]:,.0f}", f"{first[row] / second[row]:.2f}"] for row in first
-    ]
-    body.append(["geometric mean", "", "", f"{mean_ratio(found, name, base, first):.2f}"])
-    return markdown([unit, *found, "ratio"], body)
-
-
 def by_layout(unit: str, found: Mapping[str, Found], rows: Iterable[str], decimals: int) -> str:
     """One column for each layout and system."""
     columns = {

@@ -43,11 +43,6 @@ def test_the_last_release_has_a_ratio_and_is_no_peer():
     assert create.endswith("| 3,200 | 0.25 | 8.00 | 0.50 |")
 
 
-def test_the_mean_of_two_columns_counts_every_row():
-    two = {name: FOUND[name] for name in ("ours", "stock")}
-    assert tables.pair("a second", two).splitlines()[-1] == "| geometric mean |  |  | 4.00 |"
-
-
 def test_the_summary_counts_every_program_and_names_the_best_and_the_worst():
     stock = dict.fromkeys(workloads.ALL_PROGRAMS, 1)
     ours = stock | {workloads.REMOVE: 512, workloads.PGBENCH: 0.5}

@@ -133,12 +133,6 @@ def open_many(count, is_locked=True):
     return fds
 
 
-def lock_bytes(fds, offsets):
-    for fd in fds:
-        for offset in offsets:
-            fcntl.lockf(fd, fcntl.LOCK_EX, 1, offset)
-
-
 def keep_listings(folder, names):
     """Lists the folder again and again without closing it. Returns how often that has worked."""
     keep_listings.kept = kept = []

@@ -9,8 +9,8 @@ import pytest
 from gluster_sidecar.contract.volume_options import COMMON, PROFILES
 
 from bench import pool as bench
-from bench import staleness
 from lab import rootfs
+from tests.integration.caching import staleness
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 PROMISED_SECONDS = 2
@@ -29,7 +29,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[bench.Pool]:
 
 @pytest.mark.parametrize("profile", PROFILES)
 def test_every_change_is_seen_by_other_clients(pool: bench.Pool, profile: str) -> None:
-    """An entry that stays cached forever is a wrong file in a pod. `make bench` prints the delays."""
+    """An entry that stays cached forever is a wrong file in a pod."""
     pool.create(profile, {**COMMON, **PROFILES[profile]})
     with pool.mounted(profile, "here") as here, pool.mounted(profile, "there") as there:
         ages = pool.run_script(Path(staleness.__file__), here, there, "5", "--stale-answers")
