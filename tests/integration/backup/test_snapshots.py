@@ -5,12 +5,13 @@ import shutil
 import signal
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.cli.commands.backup import select_all_backups
 from gluster_sidecar.contract.claims import DATA, directory
 from gluster_sidecar.csi.claims.copy_engine.manifest import Manifest
-from gluster_sidecar.operations.backup import catalog, restic
+from gluster_sidecar.operations.backup import catalog, instant, restic
 from gluster_sidecar.operations.backup.repository import Repository
 
 from tests.files import fill
@@ -178,6 +179,7 @@ def test_files_that_change_meanwhile_are_read_from_a_snapshot_or_else_named(site
         return saved
 
     monkeypatch.setattr(Repository, "save", save_and_write)
+    (files / "--delete").write_text("since the last backup")
     assert backups.run().changing == {claim.title}
     backups.said.clear()
     backups.restore(backups.of(claim)[-1], backups.claim("restored", wish="false")[0])
@@ -188,3 +190,23 @@ def test_files_that_change_meanwhile_are_read_from_a_snapshot_or_else_named(site
     for _ in range(2):
         assert (backups.run().changing, backups.of(claim)[-1].is_instant) == (set(), True)
     assert folders == [claim.uid, claim.uid, snapshot.id, snapshot.id]
+
+
+@pytest.mark.thorough
+def test_a_claim_is_compared_with_its_backup_only_if_it_differs_from_the_last(site, monkeypatch):
+    backups, compared = site.backups(), Mock(wraps=instant.entries_of)
+    claim, files = backups.claim("files")
+    fill(files)
+    (file := files / "a/b/file").write_text("before")
+    monkeypatch.setattr(instant, "entries_of", compared)
+
+    def is_compared():
+        compared.reset_mock()
+        site.mount()
+        assert (backups.run().changing, backups.of(claim)[-1].is_instant) == (set(), True)
+        return compared.called
+
+    assert (is_compared(), is_compared()) == (True, False)
+    for change in (lambda: file.write_text("after!"), lambda: os.setxattr(file, "user.a", b""), file.unlink):
+        change()
+        assert is_compared()

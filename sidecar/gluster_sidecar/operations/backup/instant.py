@@ -58,9 +58,12 @@ def read_best(
 
 def checked(repository: Repository, source: Source, saved: Saved, now: datetime) -> Saved:
     """Adds the tag `INSTANT` if each file still is as restic saw it before reading it. The backup then shows
-    the instant at which restic ended. Raises Failed or OSError."""
+    the instant at which restic ended, or for an unchanged claim began. Raises Failed or OSError."""
     if saved.errors:
         return saved
+    if saved.repeats and saved.repeats.is_instant:
+        # No file has changed between that instant and restic's look at it, so none had when restic began.
+        return replace(saved, tags=(INSTANT,))
     visible_at = time.monotonic() + CACHE_SECONDS
     listed = _fingerprint(entries_of(repository, Backup(saved.id, now, source.claim, is_complete=False)))
     time.sleep(max(0.0, visible_at - time.monotonic()))

@@ -53,6 +53,8 @@ class Saved:
     """What restic has said about each path that it could not read; at most `MOST_ERRORS` and one."""
     tags: tuple[str, ...] = ()
     """What is known of it beyond being complete."""
+    repeats: Backup | None = None
+    """Its parent, if that has exactly the same names, attributes and contents."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +116,8 @@ class Repository:
             try:
                 for message in self.restic.messages(*words, folder=folder.parent):
                     self._note(message, title, saved)
+                    if kind(message) == "summary" and _is_unchanged(message):
+                        saved.repeats = parent
             except Failed as error:
                 if isinstance(error, Unusable | Crashed) or not saved.errors:
                     raise
@@ -307,6 +311,12 @@ class Repository:
         with contextlib.suppress(Failed, *MALFORMED_OBJECT_ERRORS):
             return str(json.loads("".join(self.restic.run("cat", "lock", lock, "--no-lock")))["hostname"])
         return ""
+
+
+def _is_unchanged(summary: Mapping[str, Any]) -> bool:
+    """restic compares a folder by the hash of all that is below it. Its counts of files would miss a
+    deletion, and a change of attributes."""
+    return bool(summary.get("dirs_unmodified")) and not (summary["dirs_new"] or summary["dirs_changed"])
 
 
 def _remove_linked_files(top: Path) -> None:

@@ -61,7 +61,8 @@ def save(repository: Repository, source: Source, storage: str, now: datetime, pa
         if (earlier or not moved) and not any(_is_race(why) or _is_move(why) for why in errors.values()):
             break
         earlier = saved.id
-        parent = Backup(saved.id, now, source.claim, False)  # the next pass reads only what has changed
+        # The next pass reads only what has changed.
+        parent = Backup(saved.id, now, source.claim, is_complete=False, is_instant=False)
     return replace(saved, added=added, errors=errors)
 
 

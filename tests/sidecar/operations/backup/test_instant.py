@@ -4,11 +4,13 @@ import os
 from unittest.mock import Mock
 
 import pytest
-from gluster_sidecar.operations.backup import instant
-from gluster_sidecar.operations.backup.catalog import INSTANT
+from gluster_sidecar.operations.backup import instant, save
+from gluster_sidecar.operations.backup.catalog import INSTANT, Backup, Description
 from gluster_sidecar.operations.backup.repository import Saved
 from gluster_sidecar.operations.backup.save import Source
 from gluster_sidecar.operations.changes.entries import scan
+
+from tests.integration.claims.provisioned import now
 
 pytestmark = pytest.mark.linux
 
@@ -57,3 +59,19 @@ def test_a_folder_that_becomes_a_link_under_the_scan_is_not_followed(tmp_path, i
     open_directory = instant.open_directory
     monkeypatch.setattr(instant, "open_directory", swap_and_open)
     assert not is_instant()
+
+
+@pytest.mark.parametrize(
+    ("was_instant", "moves", "is_instant"), [(True, False, True), (False, False, False), (True, True, False)]
+)
+def test_only_the_repetition_of_an_earlier_instant_needs_no_comparison(
+    tmp_path, monkeypatch, was_instant, moves, is_instant
+):
+    """Files that may have moved are read twice, and the second pass repeats only the first."""
+    monkeypatch.setattr(instant, "entries_of", lambda *_: ())  # any comparison finds a difference
+    monkeypatch.setattr(instant, "CACHE_SECONDS", 0.0)
+    repository = Mock(save=lambda *given: Saved("id", repeats=given[3]), removed=lambda *_: ())
+    source = Source(Description("a/b"), tmp_path, may_have_moved=lambda: moves)
+    parent = Backup("parent", now(), source.claim, is_complete=True, is_instant=was_instant)
+    saved = save.save(repository, source, "storage", now(), parent)
+    assert (INSTANT in instant.checked(repository, source, saved, now()).tags) == is_instant
