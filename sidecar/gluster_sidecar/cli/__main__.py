@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import gc
 import os
 import sys
 from collections.abc import Sequence
@@ -13,6 +15,7 @@ from .common import UNKNOWN
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
+    atexit.register(gc.freeze)  # Python's last search for garbage would take a tenth of `status`
     options = parse(arguments)
     try:
         return int(module_of(options.command).execute(options))

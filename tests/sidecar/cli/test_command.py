@@ -148,6 +148,14 @@ def test_in_our_pods_it_needs_only_what_the_image_has() -> None:
     assert b"not in a pod of Kubernetes" in done.stderr
 
 
+def test_it_ends_without_a_last_search_for_garbage() -> None:
+    code = "import atexit, gc; atexit.register(lambda: print(gc.get_freeze_count() > 0));"
+    code += "from gluster_sidecar.cli.__main__ import main; main(['status', '--help'])"
+    env = {"PYTHONPATH": ":".join(sys.path)}
+    done = subprocess.run([sys.executable, "-c", code], check=True, env=env, capture_output=True)
+    assert done.stdout.endswith(b"True\n")
+
+
 def test_it_reads_what_it_may(http_api) -> None:
     store(http_api, HEALTHY)
     reader = Reader(Kubectl.of(None), clock=lambda: START)
