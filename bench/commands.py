@@ -70,6 +70,7 @@ def _deployed() -> Iterator[tuple[Project, ControlPlane]]:
         try:
             plane.start()
             project = Project(folder / "project", home, bin_, plane, namespace=STORAGE)
+            project.variables["PYTHONDONTWRITEBYTECODE"] = ""  # no user compiles at each start
             project.configure(nodeCount=4, sampleApp=False)
             with project.agent():
                 project.go().ok()
