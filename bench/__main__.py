@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Final
 
 from bench import backup, checksums, commands, encryption, fio, moves, neighbours, refill
-from bench.comparison import peers, requests, round_trips, sets
+from bench.comparison import applications, peers, requests, round_trips, sets
 from bench.pool import ROOT, Pool
 from lab import rootfs
 from lab.errors import LabError
@@ -36,6 +36,7 @@ def sealed(say: Say) -> None:
 PARTS: Final[dict[str, Callable[[Say], None]]] = {
     "peers": peers.report,
     "peers-delayed": peers.report_delayed,
+    "applications": applications.report,
     "requests": requests.report,
     "round-trips": round_trips.report,
     "sets": sets.report,

@@ -44,6 +44,7 @@ class Load:
     source: Path
     rows: Sequence[str]
     """What can be measured with that source."""
+    program: str = workloads.__file__
 
     def run(
         self, mounts: Mounts, folder: str, steps: Sequence[str], tracer: Sequence[str] = ()
@@ -51,7 +52,7 @@ class Load:
         """Runs the steps in that folder of the file system. Returns the operations and seconds of each."""
         places = (f"{mounts.machines.client_root}{point}/{folder}" for point in (mounts.here, mounts.there))
         words = (*places, str(self.source), str(self.size.files), str(self.size.mebibytes), *steps)
-        found = json.loads(mounts.machines.beside(*tracer, *PYTHON, workloads.__file__, *words))
+        found = json.loads(mounts.machines.beside(*tracer, *PYTHON, self.program, *words))
         return {step: (count, seconds) for step, (count, seconds) in found.items()}
 
 
@@ -109,7 +110,9 @@ class Player:
         return self.rested_processor_seconds / self.rested_seconds
 
 
-def play(load: Load, players: Sequence[Player]) -> None:
+def play(
+    load: Load, players: Sequence[Player], stages: Sequence[tuple[int, Sequence[str]]] = workloads.STAGES
+) -> None:
     """Turns change after each stage, so that one system rests while the others work. The order is reversed
     every round, so that no system always follows the same other.
 
@@ -118,6 +121,6 @@ def play(load: Load, players: Sequence[Player]) -> None:
     for number in range(load.size.rounds):
         progress(f"round {number + 1} of {load.size.rounds}")
         folder = secrets.token_hex(4)
-        for rest, stage in workloads.STAGES:
+        for rest, stage in stages:
             for player in players[:: -1 if number % 2 else 1]:
                 player.take_turn(load, folder, rest, stage)
