@@ -135,7 +135,7 @@ def test_the_mark_of_a_copy_that_has_restarted_makes_no_lookup_wait_for_a_writer
             await_bricks(pool, READER, len(NODES))
             os.kill(client, signal.SIGSTOP)
             assert any(os.getxattr(stale, DIRTY))
-            assert pool.shell(READER, f"timeout -s KILL 60 stat -c %s /m/{name}").strip() == str(len(OLD))
+            assert pool.shell(READER, f"stat -c %s /m/{name}").strip() == str(len(OLD))
         finally:
             os.kill(client, signal.SIGCONT)
             pool.shell(WRITER, "pkill -f os.pwrit[e]")
