@@ -202,7 +202,7 @@ def the_budgets_follow_the_sets(site: Site) -> None:
 
 def a_new_client_is_started(site: Site) -> None:
     pod = workload_pod(site.admin.get(f"{site.core}/pods/{_pod(site, {})}"))
-    bind(site.api, site.namespace, replace(pod, machine="machine"))
+    bind(site.api, site.namespace, replace(pod, node_name="machine"))
 
 
 def a_note_in_the_status(site: Site) -> None:
