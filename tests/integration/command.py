@@ -1,4 +1,4 @@
-"""Runs `kubectl gluster` on a pool. A pool has no kubelet, so an `exec` enters the machine itself."""
+"""Runs `kubectl gluster` on a pool. `without_kubelet` stands in for what a pool lacks."""
 
 from __future__ import annotations
 
@@ -7,9 +7,24 @@ import os
 import subprocess
 import sys
 
+from gluster_sidecar.contract.changes import MAINTENANCE
+
 from tests.http_api import kubeconfig
 from tests.integration.machines import ROOT
-from tests.integration.pool import BRIDGE, HUB, TOKEN, Pool
+from tests.integration.pool import BRIDGE, HUB, TOKEN, Pool, declared
+
+
+def allow_operations(pool: Pool) -> None:
+    """Declares the template of their Jobs, with the fields that the command reads."""
+    container = {"name": "x", "image": "x", "volumeMounts": [{"name": "x", "mountPath": "/x"}]}
+    spec = {
+        "serviceAccountName": MAINTENANCE,
+        "restartPolicy": "Never",
+        "containers": [container],
+        "volumes": [{"name": "x"}],
+    }
+    template = {"metadata": {"labels": {"name": MAINTENANCE}}, "spec": spec}
+    pool.apply(declared("PodTemplate", MAINTENANCE, {}, template=template))
 
 
 def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.alerts.prometheus import Prometheus, watched
-from tests.integration.command import kubectl_gluster
+from tests.integration.command import allow_operations, kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.observations import (
     MOUNT,
@@ -175,5 +175,6 @@ def test_all_disks_are_lost(tmp_path):
         wait_for("the leader says so", lambda: "recover" in trouble(pool))
         prometheus = Prometheus(pool)
         prometheus.fires("GlusterSetLost", may=("GlusterNodesMissing", "GlusterStateUnknown"))
+        allow_operations(pool)
         kubectl_gluster(pool, "recover", "--yes")
         prometheus.quiet()

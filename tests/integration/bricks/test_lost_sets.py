@@ -15,7 +15,7 @@ from gluster_sidecar.csi.claims.records import Record
 from gluster_sidecar.csi.claims.store import Store
 
 from tests import files
-from tests.integration.command import kubectl_gluster
+from tests.integration.command import allow_operations, kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
 from tests.integration.observations import SERVER, all_well, bricks, fill, trouble
@@ -31,6 +31,7 @@ ARBITER = "GLUSTER_SIDECAR_REPLICATION=3 GLUSTER_SIDECAR_ARBITER=true"
 def pool(tmp_path, request):
     nodes = range(1, request.param + 1)
     with running(tmp_path, *nodes, environment=ARBITER * (request.param == 3)) as pool:
+        allow_operations(pool)
         pool.want(*nodes)
         pool.settled(*nodes)
         fill(pool, 10)
