@@ -127,17 +127,21 @@ def test_a_hold_stops_only_changes_of_its_claim_and_ends_without_its_controller(
     writer.join()
 
 
+def stamps(top):
+    return {name: stamp for listing in tree.walk(top, tree.stamp) for name, stamp in listing.files.items()}
+
+
 @pytest.mark.thorough
 def test_an_overwrite_that_changes_no_time_changes_the_stamp(claims):
     """Its times come from the writer's clock and only advance, so a slow clock leaves them as they are."""
     claim = claims.new(SIZE)
     (claims.path(claim) / "file").write_text("one")
     top = claims.provisioner.store.folder(claim.id) / "data"
-    before, times = tree.survey(top), (top / "file").stat()
+    before, times = stamps(top), (top / "file").stat()
     for node in (1, 2, 3, 4):
         for copy in claims.pool.files(node).glob(f"data/brick/{directory(claim.id)}/file"):
             copy.write_text("two")
-    assert tree.survey(top).folders != before.folders
+    assert stamps(top)["file"] not in (before["file"], tree.UNSURE)
     assert (top / "file").stat().st_ctime_ns == times.st_ctime_ns
 
 
@@ -150,7 +154,7 @@ def test_a_snapshot_is_taken_while_a_copy_is_down_and_before_its_heal(claims):
         (claims.path(claim) / "file").write_text("new")
         assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
     top = claims.provisioner.store.folder(claim.id) / "data"
-    wait_for("the stamps are not trusted", lambda: not tree.survey(top).is_sure)
+    wait_for("the stamps are not trusted", lambda: tree.UNSURE in stamps(top).values())
     assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
     claims.pool.gluster(1, "volume", "heal", "data", "enable")
     heal(claims.pool, 1, 2, 3, 4)
@@ -168,10 +172,10 @@ def test_the_mark_of_a_deleted_file_voids_no_stamp(claims):
         file.flush()
         os.fsync(file.fileno())
     claims.await_bricks()
-    wait_for("the stamps are not trusted", lambda: not tree.survey(top).is_sure)
+    wait_for("the stamps are not trusted", lambda: tree.UNSURE in stamps(top).values())
     (top / "deleted").unlink()
     try:
-        wait_for("they are trusted again", lambda: tree.survey(top).is_sure)
+        wait_for("they are trusted again", lambda: tree.UNSURE not in stamps(top).values())
     finally:
         claims.pool.gluster(1, "volume", "heal", "data", "enable")
 
