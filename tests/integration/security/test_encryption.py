@@ -180,7 +180,7 @@ def test_a_stock_client_gets_nothing(encrypted):
     outsider(encrypted, 4)
     encrypted.rootfs = ours
     assert encrypted.shell(4, READ) == "refused\n"
-    assert f"refuses {address(4)}:" in encrypted.shell(1, "cat /var/log/glusterfs/glusterd.log")
+    assert f"refuses {address(4)}:" in encrypted.shell(1, "cat /var/log/daemon.log")
 
 
 def outsider(pool, number):
