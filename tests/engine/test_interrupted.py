@@ -9,6 +9,7 @@ from collections.abc import Callable
 from subprocess import Popen
 
 import pytest
+from gluster_sidecar.contract.witnesses import witness_of
 
 from tests.engine.agent import WAITS
 from tests.engine.project import Project
@@ -41,8 +42,8 @@ def four(project: Project) -> Project:
 
 
 def deleting(project: Project) -> bool:
-    """The plan is settled, and `up` waits for the deletion of the members."""
-    return all(field(project, f"gluster-member-{n}", ".metadata.deletionTimestamp") for n in (3, 4))
+    """The plan is settled, and `up` waits for the deletion of the first member, which is the witness's."""
+    return bool(field(project, f"gluster-member-{witness_of(3)}", ".metadata.deletionTimestamp"))
 
 
 def nothing_lost(project: Project) -> None:
@@ -109,7 +110,7 @@ def test_reverting_a_shrink_midway_keeps_the_nodes(four: Project) -> None:
         four.go().ok()
     nothing_lost(four)
     four.unchanged()
-    # The member objects are still terminating, and still protect their nodes.
+    # The member object is still terminating, and still protects its node.
     assert deleting(four)
     four.configure(nodeCount=2)
     with four.refused("no-drain"):
