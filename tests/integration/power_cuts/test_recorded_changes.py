@@ -85,6 +85,7 @@ def change_times(folder: Path) -> dict[str, int]:
     return {gfid_at(str(path)): path.lstat().st_ctime_ns for path in (folder, *folder.rglob("*"))}
 
 
+@pytest.mark.parametrize("pool", ["ext4"], indirect=True)
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_request_records_every_entry_that_it_changes(pool: Pool, change: str) -> None:
     name = change.replace(" ", "-")
