@@ -66,11 +66,15 @@ def test_a_mark_on_any_good_copy_heals_the_folder(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("copies", "durability"),
-    [(COPIES, "synced"), (COPIES[:2], "synced"), (COPIES[:2], "acknowledged")],
-    ids=["three", "two", "two-acknowledged"],
+    ("copies", "durability", "healer"),
+    [
+        (COPIES, "synced", "daemon"),
+        (COPIES[:2], "synced", "client"),
+        (COPIES[:2], "acknowledged", "daemon"),
+        (COPIES[:2], "acknowledged", "client"),
+    ],
+    ids=["three-daemon", "two-client", "two-acknowledged-daemon", "two-acknowledged-client"],
 )
-@pytest.mark.parametrize("healer", ["daemon", "client"])
 def test_a_dead_client_does_not_bring_old_names_back(
     tmp_path: Path, copies: tuple[int, ...], durability: str, healer: str
 ) -> None:

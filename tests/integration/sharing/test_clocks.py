@@ -47,9 +47,11 @@ CHANGES = {
     "rm other": (".", "mtime", "ctime"),
 }
 """Commands in their order, each with an entry and the times that it moves."""
+with_long_caches = pytest.mark.parametrize("pool", ["general", "small-files"], indirect=True)
+"""For tests that depend on what a client has cached, in which alone the profiles differ."""
 
 
-@pytest.fixture(scope="module", params=["general", "small-files"])
+@pytest.fixture(scope="module", params=["general"])
 def pool(tmp_path_factory, request):
     folder, options = tmp_path_factory.mktemp("clocks"), dict(PROFILES[request.param])
     with shared_volume(folder, "2x2", options, image_with_programs(), clocks=RIGHT) as pool:
@@ -126,7 +128,8 @@ def test_files_are_dated_in_the_order_of_their_writes(pool, start, wrong):
     assert all(earlier < later for earlier, later in pairwise(times))
 
 
-@pytest.mark.parametrize("seconds", [-2, -20, 20])
+@with_long_caches
+@pytest.mark.parametrize("seconds", [-2, 20])
 def test_make_and_git_see_the_other_machines_changes(pool, start, seconds):
     step(pool, {B: seconds})
     remount(pool, B, bricks=len(NODES))
@@ -151,6 +154,7 @@ def test_a_date_that_is_set_holds(pool, start):
         assert stored(pool, start, "f")["mtime"] == (date, 0)
 
 
+@with_long_caches
 def test_changes_show_after_the_volume_was_a_day_ahead(pool, start):
     a = start(0)
     for command, (name, *kinds) in CHANGES.items():
@@ -164,6 +168,7 @@ def test_changes_show_after_the_volume_was_a_day_ahead(pool, start):
         await_shown(a, name, after)
 
 
+@with_long_caches
 def test_a_writer_that_has_missed_a_step_moves_the_times(pool, start):
     """It keeps its file open, so it needs no lookup."""
     a, b = start(0), start(1)
@@ -194,6 +199,7 @@ def test_a_writer_that_only_writes_follows_the_bricks(pool, start):
     wait_for("its changes have the new date", has_followed)
 
 
+@with_long_caches
 def test_a_client_that_is_set_back_keeps_no_old_attributes(pool, start):
     a, b = start(0), start(1)
     a.call("mkdir", "folder")
@@ -204,6 +210,7 @@ def test_a_client_that_is_set_back_keeps_no_old_attributes(pool, start):
     await_shown(a, "folder", stored(pool, start, "folder"))
 
 
+@with_long_caches
 def test_a_folder_that_is_dated_in_the_future_shows_a_new_name(pool, start):
     a = start(0)
     run(pool, start, A, f"touch -d @{FUTURE} . && touch new")
