@@ -85,9 +85,14 @@ def start_volume(
     consecutive nodes, by default all."""
     bricks = [f"{host(node)}:/data/{folder}" for folder in folders for node in nodes]
     pool.gluster(nodes[0], "volume", "create", name, "replica", str(copies or len(nodes)), *bricks, "force")
-    for option in options.items():
-        pool.gluster(nodes[0], "volume", "set", name, *option)
+    if options:
+        set_options(pool, options, nodes[0], name)
     pool.gluster(nodes[0], "volume", "start", name)
+
+
+def set_options(pool: Pool, options: Mapping[str, str], node: int = 1, volume: str = "data") -> None:
+    """Takes one command for all, because each costs half a second."""
+    pool.gluster(node, "volume", "set", volume, *(word for option in options.items() for word in option))
 
 
 def slow_disk(operations: str, seconds: float, percent: int = 100) -> dict[str, str]:

@@ -12,7 +12,16 @@ from gluster_sidecar.common.gluster.gfid import handle_of
 from gluster_sidecar.common.system.handle_sample import count_files
 from gluster_sidecar.contract.volume_options import common
 
-from tests.integration.bare import await_bricks, bare, become_peers, heal, mount, power_on, slow_disk
+from tests.integration.bare import (
+    await_bricks,
+    bare,
+    become_peers,
+    heal,
+    mount,
+    power_on,
+    set_options,
+    slow_disk,
+)
 from tests.integration.commands import run, wait_for
 from tests.integration.sharing.pools import DUMP, applications, cut_off, requests
 from tests.simulation.pool import host
@@ -41,8 +50,7 @@ def pool(tmp_path, request):
             become_peers(pool, 1, node)
         kind = ("replica", "3", *(("arbiter", "1") if arbiter else ()))
         pool.gluster(1, "volume", "create", "data", *kind, *(f"{host(n)}:/data/brick" for n in NODES))
-        options = common(3, arbiter=arbiter) | {DAEMON: "off"}
-        pool.gluster(1, "volume", "set", "data", *(word for option in options.items() for word in option))
+        set_options(pool, common(3, arbiter=arbiter) | {DAEMON: "off"})
         pool.gluster(1, "volume", "start", "data")
         mount(pool, CLIENT, bricks=len(NODES))
         yield pool
@@ -192,24 +200,9 @@ def essence(files):
 @pytest.mark.thorough
 @pytest.mark.parametrize("pool", ["copies"], indirect=True)
 @pytest.mark.parametrize("stale", [1, 3])
-def test_a_file_is_not_taken_from_a_copy_that_has_missed_a_write(pool, start, stale):
-    a = start(0)
-    names = [f"f{number}" for number in range(5)]
+def test_no_file_or_folder_is_taken_from_a_copy_that_has_missed_a_change(pool, start, stale):
+    a, names = start(0), [f"f{number}" for number in range(5)]
     a.each([("write", name, "old") for name in names])
-    with cut_off(pool, CLIENT, stale):
-        await_bricks(pool, CLIENT, len(NODES) - 1)
-        a.each([("write", name, "new") for name in names])
-    await_bricks(pool, CLIENT, len(NODES))
-    replace_brick(pool)
-    refill(pool)
-    assert [(copies(pool, start)[1] / name).read_text() for name in names] == ["new"] * len(names)
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("pool", ["copies"], indirect=True)
-@pytest.mark.parametrize("stale", [1, 3])
-def test_a_folder_is_not_taken_from_a_copy_that_has_missed_a_change(pool, start, stale):
-    a = start(0)
     plant(a, ["created", "deleted", "written"])
     with cut_off(pool, CLIENT, stale):
         await_bricks(pool, CLIENT, len(NODES) - 1)
@@ -217,7 +210,7 @@ def test_a_folder_is_not_taken_from_a_copy_that_has_missed_a_change(pool, start,
             [
                 ("write", "created/new", "new"),
                 ("call", "unlink", "deleted/f0"),
-                ("write", "written/f0", "new"),
+                *(("write", name, "new") for name in ("written/f0", *names)),
             ]
         )
     await_bricks(pool, CLIENT, len(NODES))
@@ -226,6 +219,7 @@ def test_a_folder_is_not_taken_from_a_copy_that_has_missed_a_change(pool, start,
     refill(pool)
     arrived = essence(described(copies(pool, start)[1]))
     assert {name: arrived.get(name) for name in wanted} == wanted
+    assert [(copies(pool, start)[1] / name).read_text() for name in names] == ["new"] * len(names)
 
 
 @pytest.mark.thorough
@@ -234,8 +228,7 @@ def test_a_folder_that_changes_while_its_batch_is_under_way_is_healed(pool, star
     a = start(0)
     plant(a, ["folder"], files=4)
     a.call("chdir", "folder")  # a lookup of its name would wait for the batch
-    for option in slow_disk("setxattr", 8).items():
-        pool.gluster(1, "volume", "set", "data", *option)
+    set_options(pool, slow_disk("setxattr", 8))
     replace_brick(pool)
     pool.gluster(1, "volume", "set", "data", DAEMON, "on")
     good, new = copies(pool, start)
@@ -254,8 +247,7 @@ def test_a_folder_that_changes_while_its_batch_is_under_way_is_healed(pool, star
 @pytest.mark.parametrize("fault", ["power cut", "killed heal daemons"])
 def test_a_refill_that_is_interrupted_loses_nothing(pool, start, fault):
     plant(start(0), [f"d{number}" for number in range(150)])
-    for option in slow_disk("setxattr", 1).items():
-        pool.gluster(1, "volume", "set", "data", *option)
+    set_options(pool, slow_disk("setxattr", 1))
     replace_brick(pool)
     pool.shell(NEW, "sync -f /data")
     pool.gluster(1, "volume", "set", "data", DAEMON, "on")

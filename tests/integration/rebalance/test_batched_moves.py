@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
-from tests.integration.bare import await_bricks, bare, heal, remount, slow_disk
+from tests.integration.bare import await_bricks, bare, heal, remount, set_options, slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.rebalance.move_steps import (
@@ -71,7 +71,7 @@ def test_small_files_move_whole_and_with_few_requests(tmp_path: Path, kind: str)
     staying, leaving = ([f"{host(1)}:/data/{one}{copy}" for copy in copies] for one in "ab")
     with bare(tmp_path, 1) as pool:
         pool.gluster(1, "volume", "create", "data", "replica", *kind.split(), *staying, *leaving, "force")
-        pool.gluster(1, "volume", "set", "data", *(word for option in COMMON.items() for word in option))
+        set_options(pool, COMMON)
         pool.gluster(1, "volume", "start", "data")
         pool.shell(1, f"mkdir /m && mount -t glusterfs -o acl {host(1)}:/data /m")
         await_bricks(pool, 1, 2 * len(copies))
