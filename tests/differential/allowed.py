@@ -103,6 +103,7 @@ ALLOWED = {
         "when the emptied bricks leave the volume, an operation can fail", page="clients.md"
     ),
     "sticky before a growth": Allowed("Remove the sticky bit from such files before you add a second"),
+    "old attributes": Allowed("names and attributes up to two"),
     "deleted file": Allowed("the contents are gone and calls on the descriptors fail"),
     "moved and deleted": Allowed("its descriptors follow it only at their next read or write"),
     "unsynced writes": Allowed("If the client process dies, writes are lost unless"),

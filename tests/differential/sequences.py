@@ -4,6 +4,7 @@ import fcntl
 import itertools
 import os
 import stat
+import time
 
 from hypothesis import strategies as st
 
@@ -20,6 +21,8 @@ LOOKS = draw.any_of("attributes", "attributes", "contents", "nothing")
 """After a call. A look flushes and renews caches, so some calls get none."""
 DEPARTURES = draw.any_of("unlock", "close", "fsync")
 LEAST_STEPS = 30
+STALE_SECONDS = 2
+"""The manual's bound for attributes."""
 SPARSE_LENGTH = 400_000
 WEIGHTS = {"crash": {"writes": 8}, "move": {"sweeps": 5, "sweeps_times": 30}}
 """By event, the steps that give it the most to lose. The others weigh 1."""
@@ -203,11 +206,14 @@ class Sequence:
         """Whether this machine may have cached something that no request checks."""
         for path in self.choices("changed"):
             old, new = self.seen[self.both.machine].get(path), self.both.state.get(path, {})
-            if old and not is_file(old) and not is_folder(old):
-                return True
             if old and user != ROOT and (is_folder(old) or old["ino"] != new.get("ino")):
                 return True
-        return False
+        return self.has_old_special_file()
+
+    def has_old_special_file(self):
+        seen = self.seen[self.both.machine]
+        olds = (seen[path] for path in self.choices("changed") if seen.get(path))
+        return any(not is_file(old) and not is_folder(old) for old in olds)
 
     def use_checked(self, slot, user, use):
         if use[0] == "write" and use[-1] == os.RWF_APPEND:
@@ -217,7 +223,11 @@ class Sequence:
             self.make(user, use)
 
     def catch_up(self):
-        """After a lock all names are current, and after an open that file or folder."""
+        """After a lock all names are current, and after an open that file or folder. Nothing opens a
+        special file, and beside a heal no listing renews its attributes."""
+        if self.event.kind == "brick" and self.has_old_special_file():
+            self.both.allow("old attributes")
+            time.sleep(STALE_SECONDS)
         self.make(ROOT, ("pass_lock",))
         self.has_old_names = False
         self.both.compare_names(self.choices("changed"))
