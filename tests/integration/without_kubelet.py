@@ -17,7 +17,6 @@ from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 
 from tests.integration.machines import HUB
 
-FLAGS, *WORDS = sys.argv[1:]
 LOGS = {}
 
 
@@ -63,6 +62,7 @@ def run_job(module, *arguments):
 
 
 if __name__ == "__main__":
+    FLAGS, *WORDS = sys.argv[1:]
     access.Kubectl.execute = access.InPod.execute = execute
     if WORDS[:2] == ["python3", "-m"]:
         run_job(*WORDS[2:])
