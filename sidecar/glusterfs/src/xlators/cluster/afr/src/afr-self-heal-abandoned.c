@@ -7,27 +7,41 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Settles a change that a dead client has made on only some copies.
+/* Settles a write that a dead client has left on only some copies.
  *
- * That change was not acknowledged, so it may stay or go. But all readers and
- * the heal must take the same copy. The first to come picks one, and marks the
- * others as passed over. Any blame or doubt overrules that.
+ * It was not acknowledged, so it may stay or go. But all readers and the heal
+ * must take the same copy. The first to come raises that copy's dirty counter,
+ * by which the heal chooses among equally long files that nobody blames.
  *
- * A copy that is away gets no mark. The others may have lost power, and with it
- * acknowledged writes, so it takes part in a new choice when it returns. */
+ * For readers that is only a preference. The other copies have every
+ * acknowledged write too, and one that was away may be the only one to have
+ * kept its power. It takes part in a new choice when it returns. */
 
 #include "afr.h"
 #include "afr-self-heal.h"
 #include "afr-transaction.h"
+#include <glusterfs/cached-locks.h>
 
-#define TYPES 2
-static const afr_transaction_type types[TYPES] = {AFR_DATA_TRANSACTION,
-                                                  AFR_METADATA_TRANSACTION};
+/* A dirty counter has the copy's rank above the number of unfinished writes. */
+#define RANK (1 << 16)
 
 static gf_boolean_t
 afr_has_replied(struct afr_reply *reply)
 {
     return reply->valid && reply->op_ret == 0 && reply->xdata;
+}
+
+/* Returns 0 for all but a regular file. */
+static int32_t
+afr_dirty_in(struct afr_reply *reply)
+{
+    int32_t *counters = NULL;
+
+    if (!afr_has_replied(reply) || !IA_ISREG(reply->poststat.ia_type) ||
+        dict_get_ptr(reply->xdata, AFR_DIRTY, (void **)&counters))
+        return 0;
+    return be32toh(
+        counters[afr_index_for_transaction_type(AFR_DATA_TRANSACTION)]);
 }
 
 /* Only a client's lookup asks for them. */
@@ -41,154 +55,123 @@ afr_locks_in(struct afr_reply *reply)
                : locks;
 }
 
+static gf_boolean_t
+afr_has_seen_more(struct afr_reply *one, struct afr_reply *other)
+{
+    struct iatt *own = &one->poststat;
+    struct iatt *theirs = &other->poststat;
+
+    if (own->ia_size != theirs->ia_size)
+        return own->ia_size > theirs->ia_size;
+    if (own->ia_ctime != theirs->ia_ctime)
+        return own->ia_ctime > theirs->ia_ctime;
+    if (own->ia_ctime_nsec != theirs->ia_ctime_nsec)
+        return own->ia_ctime_nsec > theirs->ia_ctime_nsec;
+    return afr_dirty_in(one) / RANK > afr_dirty_in(other) / RANK;
+}
+
+/* Returns the readable copies of the highest rank as bits, or 0 without one. */
+uint64_t
+afr_chosen_copies(afr_private_t *priv, struct afr_reply *replies,
+                  unsigned char *readable)
+{
+    uint64_t chosen = 0;
+    int highest = 1;
+
+    for (int i = 0; i < min(priv->child_count, 64); i++) {
+        int rank = readable[i] ? afr_dirty_in(&replies[i]) / RANK : 0;
+
+        if (rank >= highest) {
+            chosen = (rank == highest ? chosen : 0) | 1ULL << i;
+            highest = rank;
+        }
+    }
+    return chosen;
+}
+
+/* Returns by how many ranks the copy `best` must rise, or 0 if no write is
+ * abandoned or that copy is chosen already. */
 static int
-afr_ctime_cmp(struct iatt *one, struct iatt *other)
-{
-    if (one->ia_ctime != other->ia_ctime)
-        return one->ia_ctime > other->ia_ctime ? 1 : -1;
-    return (int)one->ia_ctime_nsec - (int)other->ia_ctime_nsec;
-}
-
-/* A change of attributes sets no mark. Without a new ctime, the difference is
- * damage, of which a scrub must tell. */
-static gf_boolean_t
-afr_attributes_differ(struct iatt *one, struct iatt *other)
-{
-    return !(IA_EQUAL((*one), (*other), uid) &&
-             IA_EQUAL((*one), (*other), gid) &&
-             IA_EQUAL((*one), (*other), prot)) &&
-           afr_ctime_cmp(one, other);
-}
-
-static gf_boolean_t
-afr_has_seen_more(struct iatt *one, struct iatt *other,
-                  afr_transaction_type type)
-{
-    if (type == AFR_DATA_TRANSACTION && one->ia_size != other->ia_size)
-        return one->ia_size > other->ia_size;
-    return afr_ctime_cmp(one, other) > 0;
-}
-
-/* Returns whether a change is abandoned. `rivals` then has the copies that a
- * reader could take, but for the one to keep. */
-static gf_boolean_t
-afr_find_rivals(xlator_t *this, struct afr_reply *replies,
-                afr_transaction_type type, unsigned char *rivals)
+afr_missing_ranks(xlator_t *this, struct afr_reply *replies, int *best)
 {
     afr_private_t *priv = this->private;
     int count = priv->child_count;
-    unsigned char *present = alloca0(count);
+    unsigned char *rivals = alloca0(count);
     unsigned char *accused = alloca0(count);
-    int *dirty = alloca0(count * sizeof(int));
     int **matrix = ALLOC_MATRIX(count, int);
     gf_boolean_t is_abandoned = _gf_false;
-    int best = -1;
+    int missing = 0;
 
     for (int i = 0; i < count; i++)
-        present[i] = afr_has_replied(&replies[i]);
-    if (!afr_has_quorum(present, priv, NULL))
-        return _gf_false;
-    afr_selfheal_extract_xattr(this, replies, type, dirty, matrix);
-    afr_accused_fill(priv, matrix, dirty, present, accused);
+        rivals[i] = afr_has_replied(&replies[i]);
+    if (!afr_has_quorum(rivals, priv, NULL))
+        return 0;
+    afr_selfheal_extract_xattr(this, replies, AFR_DATA_TRANSACTION, NULL,
+                               matrix);
+    afr_accused_fill(priv, matrix, rivals, accused);
 
+    *best = -1;
     for (int i = 0; i < count; i++) {
-        struct iatt *own = &replies[i].poststat;
+        int32_t dirty = afr_dirty_in(&replies[i]);
 
-        rivals[i] = present[i] && !accused[i] && !AFR_IS_ARBITER_BRICK(priv, i);
+        rivals[i] &= !accused[i] && !AFR_IS_ARBITER_BRICK(priv, i);
         if (!rivals[i])
             continue;
-        if (type == AFR_DATA_TRANSACTION) {
-            /* All copies are marked from before a write until after it. */
-            if (!IA_ISREG(own->ia_type) || dirty[i] <= 0)
-                return _gf_false;
-            is_abandoned |= dirty[i] > afr_locks_in(&replies[i]);
-        } else {
-            if (afr_locks_in(&replies[i]))
-                return _gf_false;
-            is_abandoned |= best >= 0 &&
-                            afr_attributes_differ(own, &replies[best].poststat);
-        }
-        if (best < 0 || afr_has_seen_more(own, &replies[best].poststat, type))
-            best = i;
+        /* All copies are marked from before a write until after it. */
+        if (dirty <= 0)
+            return 0;
+        is_abandoned |= dirty % RANK > afr_locks_in(&replies[i]);
+        if (*best < 0 || afr_has_seen_more(&replies[i], &replies[*best]))
+            *best = i;
     }
-    if (!is_abandoned)
-        return _gf_false;
-    rivals[best] = 0;
-    return AFR_COUNT(rivals, count) > 0;
-}
-
-/* Returns whether that copy has got the mark. */
-static gf_boolean_t
-afr_pass_over(call_frame_t *frame, inode_t *inode, int child,
-              afr_transaction_type type)
-{
-    xlator_t *this = frame->this;
-    afr_private_t *priv = this->private;
-    int32_t counters[AFR_NUM_CHANGE_LOGS] = {0};
-    dict_t *mark = dict_new();
-    int ret = -ENOMEM;
-
-    counters[afr_index_for_transaction_type(type)] = htobe32(AFR_DOUBT);
-    if (mark &&
-        !dict_set_static_bin(mark, AFR_DIRTY, counters, sizeof(counters)))
-        ret = afr_selfheal_post_op(frame, this, inode, child, mark, NULL);
-    gf_log(this->name, ret ? GF_LOG_WARNING : GF_LOG_INFO,
-           "%s has an unfinished change, passing over the %s of %s: %s",
-           uuid_utoa(inode->gfid),
-           type == AFR_DATA_TRANSACTION ? "contents" : "attributes",
-           priv->children[child]->name, strerror(-ret));
-    if (mark)
-        dict_unref(mark);
-    return !ret;
+    for (int i = 0; is_abandoned && i < count; i++) {
+        if (rivals[i] && i != *best)
+            missing = max(missing, afr_dirty_in(&replies[i]) / RANK + 1 -
+                                       afr_dirty_in(&replies[*best]) / RANK);
+    }
+    return missing;
 }
 
 /* The replies must have been read under the file's lock. Returns whether their
  * marks are out of date now. */
 gf_boolean_t
 afr_settle_locked(call_frame_t *frame, inode_t *inode,
-                  struct afr_reply *replies, afr_transaction_type type)
+                  struct afr_reply *replies)
 {
-    afr_private_t *priv = frame->this->private;
-    unsigned char *rivals = alloca0(priv->child_count);
-    gf_boolean_t has_marked = _gf_false;
+    xlator_t *this = frame->this;
+    afr_private_t *priv = this->private;
+    int best = -1;
+    int missing = afr_missing_ranks(this, replies, &best);
+    dict_t *mark = missing ? gf_dirty_mark(missing * RANK) : NULL;
+    int ret = 0;
 
-    if (!afr_find_rivals(frame->this, replies, type, rivals))
+    if (!mark)
         return _gf_false;
-    for (int i = 0; i < priv->child_count; i++)
-        has_marked |= rivals[i] && afr_pass_over(frame, inode, i, type);
-    return has_marked;
+    ret = afr_selfheal_post_op(frame, this, inode, best, mark, NULL);
+    gf_log(this->name, ret ? GF_LOG_WARNING : GF_LOG_INFO,
+           "%s has an unfinished write, choosing the copy on %s: %s",
+           uuid_utoa(inode->gfid), priv->children[best]->name, strerror(-ret));
+    dict_unref(mark);
+    return !ret;
 }
 
-/* For the replies of a lookup. Returns the file's GFID if no lock explains what
- * they show, else NULL. Only afr_settle() can be sure. */
+/* For the replies of a lookup. Returns the file's GFID if no lock explains its
+ * marks, else NULL. Only afr_settle() can be sure. */
 unsigned char *
 afr_seems_abandoned(xlator_t *this, struct afr_reply *replies)
 {
     afr_private_t *priv = this->private;
-    unsigned char *rivals = alloca0(priv->child_count);
-    struct iatt *first = NULL;
-    gf_boolean_t is_suspect = _gf_false;
+    unsigned char *gfid = NULL;
+    int best = -1;
 
-    /* This spares nearly all lookups the rest. */
     for (int i = 0; i < priv->child_count; i++) {
-        struct iatt *own = &replies[i].poststat;
-        int32_t *dirty = NULL;
-
-        if (!afr_has_replied(&replies[i]))
+        if (!afr_dirty_in(&replies[i]))
             continue;
-        first = first ?: own;
-        if (gf_uuid_compare(own->ia_gfid, first->ia_gfid))
+        if (gfid && gf_uuid_compare(gfid, replies[i].poststat.ia_gfid))
             return NULL;
-        is_suspect |= afr_attributes_differ(own, first) ||
-                      (!dict_get_ptr(replies[i].xdata, AFR_DIRTY,
-                                     (void **)&dirty) &&
-                       *dirty);
+        gfid = replies[i].poststat.ia_gfid;
     }
-    for (int i = 0; is_suspect && i < TYPES; i++) {
-        if (afr_find_rivals(this, replies, types[i], rivals))
-            return first->ia_gfid;
-    }
-    return NULL;
+    return gfid && afr_missing_ranks(this, replies, &best) ? gfid : NULL;
 }
 
 /* Needs a synctask. Returns 0 or an error. */
@@ -204,12 +187,11 @@ afr_settle(xlator_t *this, uuid_t gfid)
 
     ret = -ENOMEM;
     if (frame && inode) {
-        /* This range includes the one that stands for the attributes. */
         afr_selfheal_inodelk(frame, this, inode, this->name, 0, 0, locked);
         ret = afr_selfheal_unlocked_discover_on(frame, inode, inode->gfid,
                                                 replies, locked, NULL);
-        for (int i = 0; !ret && i < TYPES; i++)
-            afr_settle_locked(frame, inode, replies, types[i]);
+        if (!ret)
+            afr_settle_locked(frame, inode, replies);
         afr_selfheal_uninodelk(frame, this, inode, this->name, 0, 0, locked);
     }
     afr_replies_wipe(replies, priv->child_count);

@@ -1,9 +1,8 @@
-"""Readers and the heal agree on what a dead client has left on one copy (afr-abandoned-changes.patch)."""
+"""Readers and the heal agree on what a dead client has left on one copy (afr-abandoned-writes.patch)."""
 
 import os
 import secrets
 import signal
-import stat
 from subprocess import Popen
 
 import pytest
@@ -17,12 +16,11 @@ from tests.integration.sharing.pools import CLIENTS, shared_volume
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 NODES, (WRITER, READER) = (1, 2, 3), CLIENTS
-HOLDER, OTHERS = 2, (1, 3)
-"""Only the holder gets the last change."""
+HOLDER = 2
+"""Only its copy gets the last write."""
 FILES = 12
 """A file's GFID decides which copy is read."""
 OLD = b"same"
-TIMES = "trusted.glusterfs.mdata"
 
 
 @pytest.fixture(scope="module")
@@ -37,24 +35,16 @@ def pool(tmp_path_factory):
 def names(pool):
     names = [secrets.token_hex(4) for _ in range(FILES)]
     await_bricks(pool, WRITER, len(NODES))
-    pool.shell(WRITER, f"cd /m; umask 022; printf {OLD.decode()} | tee {' '.join(names)}")
+    pool.shell(WRITER, f"cd /m; printf {OLD.decode()} | tee {' '.join(names)}")
     return names
 
 
-def on_brick(pool, node, names, read):
-    return [read(pool.files(node) / "data/brick" / name) for name in names]
+def on_brick(pool, node, names):
+    return [(pool.files(node) / "data/brick" / name).read_bytes() for name in names]
 
 
-def on_mount(pool, names, read):
-    return [read(pool.files(READER) / "m" / name) for name in names]
-
-
-def contents(path):
-    return path.read_bytes()
-
-
-def mode(path):
-    return stat.S_IMODE(path.stat().st_mode)
+def on_mount(pool, names):
+    return [(pool.files(READER) / "m" / name).read_bytes() for name in names]
 
 
 def abandon_write(pool, names, offset):
@@ -69,10 +59,10 @@ def abandon_write(pool, names, offset):
                 file.write_bytes(OLD[:offset] + b"last")
 
 
-def healed(pool, names, read):
+def healed(pool, names):
     def are_equal():
         pool.shell(1, "gluster --mode=script volume heal data || true")
-        first, *others = (on_brick(pool, node, names, read) for node in NODES)
+        first, *others = (on_brick(pool, node, names) for node in NODES)
         return all(other == first for other in others)
 
     pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "on")
@@ -80,45 +70,30 @@ def healed(pool, names, read):
         wait_for("the copies are equal", are_equal)
     finally:
         pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "off")
-    return on_brick(pool, HOLDER, names, read)
+    return on_brick(pool, HOLDER, names)
 
 
 def test_the_heal_keeps_what_a_reader_got(pool, names):
     abandon_write(pool, names, offset=0)
-    assert on_mount(pool, names, contents) == healed(pool, names, contents)
+    assert on_mount(pool, names) == healed(pool, names)
 
 
 def test_the_choice_blames_no_copy_while_another_is_away(pool, names):
     """Copies that blamed each other would keep the leader from replacing a dead node."""
     abandon_write(pool, names, offset=len(OLD))
     with bricks_away(pool, READER, (3,), "brick"):
-        assert on_mount(pool, names, contents) == FILES * [OLD + b"last"]
+        assert on_mount(pool, names) == FILES * [OLD + b"last"]
         for node in NODES:
             assert scan(str(pool.files(node) / "data/brick")).blamed <= {ANYBODY}
-    assert healed(pool, names, contents) == FILES * [OLD + b"last"]
+    assert healed(pool, names) == FILES * [OLD + b"last"]
 
 
 def test_a_reader_discards_no_write_of_a_copy_that_is_away(pool, names):
     """The others may have lost that write with their power, after it was acknowledged."""
     abandon_write(pool, names, offset=len(OLD))
     with bricks_away(pool, READER, (HOLDER,), "brick"):
-        assert on_mount(pool, names, contents) == FILES * [OLD]
-    assert healed(pool, names, contents) == FILES * [OLD + b"last"]
-
-
-def test_a_mode_that_only_one_copy_got_reaches_all(pool, names):
-    """The test takes the change back on the other copies."""
-    copies = [pool.files(node) / "data/brick" / name for node in OTHERS for name in names]
-    times = [os.getxattr(copy, TIMES) for copy in copies]
-    pool.shell(WRITER, f"cd /m; chmod 600 {' '.join(names)}")
-    for copy, former in zip(copies, times, strict=True):
-        copy.chmod(0o644)
-        os.setxattr(copy, TIMES, former)
-    for node in OTHERS:  # a brick caches the times
-        with bricks_away(pool, READER, (node,), "brick"):
-            pass
-    assert on_mount(pool, names, mode) == FILES * [0o600]
-    assert healed(pool, names, mode) == FILES * [0o600]
+        assert on_mount(pool, names) == FILES * [OLD]
+    assert healed(pool, names) == FILES * [OLD + b"last"]
 
 
 def test_the_mark_of_a_copy_that_has_restarted_makes_no_lookup_wait_for_a_writer(pool, names):
@@ -127,7 +102,7 @@ def test_the_mark_of_a_copy_that_has_restarted_makes_no_lookup_wait_for_a_writer
     program = f"import os\nfile = os.open('/m/{name}', os.O_WRONLY)\nwhile True: os.pwrite(file, b'x', 0)"
     with Popen([*pool.enter(WRITER), "python3", "-c", program]):
         try:
-            wait_for("it writes", lambda: contents(stale).startswith(b"x"))
+            wait_for("it writes", lambda: stale.read_bytes().startswith(b"x"))
             with bricks_away(pool, WRITER, (3,), "brick"):
                 wait_for(
                     "that copy is blamed", lambda: scan(str(pool.files(1) / "data/brick")).blamed - {ANYBODY}
