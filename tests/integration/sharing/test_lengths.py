@@ -52,6 +52,22 @@ def test_sendfile_finds_a_shorter_end_despite_an_event_during_its_read(tmp_path,
             assert copy.count("x") == len(copy) >= 70_000
 
 
+def test_sendfile_reads_a_file_that_was_shortened_before_its_open(tmp_path):
+    """The open gives the kernel the length, and with it a page for which there is only one READ."""
+    uncached = {"performance.stat-prefetch": "off"}
+    with shared_volume(tmp_path, "1x3", uncached) as pool, applications(pool) as start:
+        writer, reader = start(0), start(1)
+        for name, length in (("a", 1), ("b", 1000), ("c", 5000)):
+            fd = writer.call("open", name, os.O_RDWR | os.O_CREAT | os.O_SYNC)
+            writer.pwrite(fd, "x" * 6000, 0)
+            earlier = reader.call("open", name, os.O_RDWR)
+            assert len(reader.copy_in_kernel(earlier, "/tmp/copy", "sendfile")) == 6000
+            writer.call("ftruncate", fd, length)
+            assert reader.stat(name)["size"] == length
+            source = reader.call("open", name, os.O_RDWR)
+            assert reader.copy_in_kernel(source, "/tmp/copy", "sendfile") == "x" * length
+
+
 @pytest.fixture
 def open_files(tmp_path):
     """Yields a client's holder, a reader that has long files open through it, a writer, and those files."""

@@ -122,6 +122,8 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length);
 void
 fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node);
 void
+fuse_await_answers(fuse_state_t *state);
+void
 fuse_raise_length(fuse_state_t *state);
 void
 fuse_contents_changed(fuse_state_t *state, off_t end);

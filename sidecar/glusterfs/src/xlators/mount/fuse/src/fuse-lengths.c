@@ -184,12 +184,31 @@ fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node)
         fuse_note_caller(state, node->index.id);
 }
 
+/* Waits until the kernel has applied the earlier answers about the file. Nobody
+ * knows when it did, so its attributes count as touched now. */
+void
+fuse_await_answers(fuse_state_t *state)
+{
+    uint64_t began = gf_now_ns();
+
+    fuse_await_callers(state->finh->nodeid);
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (node->tell_time && node->tell_time < began) {
+            node->tell_time = 0;
+            node->former_size = node->shrink_time ? node->former_size : 0;
+            node->touch_time = gf_now_ns();
+        }
+    }
+}
+
 /* Gives the kernel state->drop.length, or clears that if a truncation has
- * overtaken it. It blocks. */
+ * overtaken it. It blocks. This leaves an empty last page, whose READ the
+ * kernel will not repeat, so no earlier answer may make that fail. */
 void
 fuse_raise_length(fuse_state_t *state)
 {
-    fuse_await_callers(state->finh->nodeid);
+    fuse_await_answers(state);
     while (fuse_announce_length(state)) {
         gf_nanosleep(MILLISECOND);
         fuse_await_callers(state->finh->nodeid);

@@ -92,19 +92,12 @@ static void
 fuse_answer_short_read(fuse_state_t *state)
 {
     uint64_t id = state->finh->nodeid;
-    uint64_t now = gf_now_ns();
     gf_boolean_t is_refused = _gf_false;
     gf_boolean_t is_sent = _gf_false;
 
-    fuse_await_callers(id);
+    fuse_await_answers(state);
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        /* Those answers are applied by now, but nobody knows since when. */
-        if (node->tell_time && node->tell_time < now) {
-            node->tell_time = 0;
-            node->former_size = node->shrink_time ? node->former_size : 0;
-            node->touch_time = gf_now_ns();
-        }
         if (!fuse_shortens(state, node)) {
             fuse_note_reading_thread(state, node);
             continue;
