@@ -6,6 +6,7 @@ import signal
 from subprocess import Popen
 
 import pytest
+from gluster_sidecar.common.gluster.file_times import XATTR as TIMES
 from gluster_sidecar.common.gluster.gfid import gfid_at
 from gluster_sidecar.common.gluster.pending_index import ANYBODY, DIRTY, DIRTY_INDEX, scan
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
@@ -21,6 +22,8 @@ HOLDER = 2
 FILES = 12
 """A file's GFID decides which copy is read."""
 OLD = b"same"
+CTIME = slice(9, 17)
+"""Where `TIMES` has its seconds."""
 
 
 @pytest.fixture(scope="module")
@@ -114,3 +117,28 @@ def test_the_mark_of_a_copy_that_has_restarted_makes_no_lookup_wait_for_a_writer
         finally:
             os.kill(client, signal.SIGCONT)
             pool.shell(WRITER, "pkill -f os.pwrit[e]")
+
+
+CHANGES = {
+    "mode": (lambda file: file.chmod(0o600), lambda file: file.stat().st_mode & 0o777 == 0o600),
+    "owner": (lambda file: os.chown(file, 7, -1), lambda file: file.stat().st_uid == 7),
+    "xattr": (lambda file: os.setxattr(file, "user.a", b"1"), lambda file: "user.a" in os.listxattr(file)),
+}
+"""How to change a file's attributes, and how to see the change."""
+
+
+@pytest.mark.parametrize(("change", "has_it"), CHANGES.values(), ids=CHANGES)
+def test_a_reader_gives_all_copies_the_attributes_that_only_one_got(pool, names, change, has_it):
+    await_bricks(pool, READER, len(NODES))
+    for name in names:
+        file = pool.files(HOLDER) / "data/brick" / name
+        wait_for("its last write is over", lambda file=file: not any(os.getxattr(file, DIRTY)))
+        change(file)
+        times = bytearray(os.getxattr(file, TIMES))
+        times[CTIME] = (int.from_bytes(times[CTIME]) + 1).to_bytes(8)
+        os.setxattr(file, TIMES, times)
+    with bricks_away(pool, READER, (HOLDER,), "brick"):
+        pass  # a brick keeps the times in its memory
+    assert [name for name in names if not has_it(pool.files(READER) / "m" / name)] == []
+    for node in NODES:
+        assert all(has_it(pool.files(node) / "data/brick" / name) for name in names)

@@ -59,3 +59,21 @@ def test_a_folder_keeps_the_time_of_a_file_that_it_gets_while_its_mode_is_healed
         expected = os.getxattr(source, TIMES)
         heal(pool, *NODES)
         assert os.getxattr(sink, TIMES) == expected
+
+
+def test_a_heal_whose_source_dies_at_its_last_step_sets_no_time_back(tmp_path):
+    source, other = 2, 3
+    with shared_volume(tmp_path, "1x3", SLOW_HEALS | slow_disk("read,stat", 2)) as pool:
+        copies = {node: pool.files(node) / "data/brick/entry" for node in NODES}
+        pool.shell(CLIENT, "touch /m/entry")
+        with bricks_away(pool, CLIENT, (SINK,), "brick"):
+            pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "off")
+            pool.shell(CLIENT, "head -c 3M /dev/urandom >> /m/entry")
+        pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "on")
+        wait_for("the heal has begun", lambda: bool(copies[SINK].read_bytes().strip(b"\0")))
+        os.utime(pool.files(CLIENT) / "m/entry", (1000, 2000))
+        wait_for("the contents are healed", lambda: copies[SINK].read_bytes() == copies[other].read_bytes())
+        with bricks_away(pool, CLIENT, (source,), "brick"):
+            logs = [pool.files(node) / "var/log/glusterfs/glustershd.log" for node in NODES]
+            wait_for("the heal ends", lambda: any(" data selfheal on" in log.read_text() for log in logs))
+            assert os.getxattr(copies[SINK], TIMES) == os.getxattr(copies[other], TIMES)

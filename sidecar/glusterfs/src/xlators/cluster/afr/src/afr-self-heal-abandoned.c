@@ -7,7 +7,7 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Settles a write that a dead client has left on only some copies.
+/* Settles a change that a dead client has left on only some copies.
  *
  * It was not acknowledged, so it may stay or go. But all readers and the heal
  * must take the same copy. The first to come raises that copy's dirty counter,
@@ -15,7 +15,10 @@
  *
  * For readers that is only a preference. The other copies have every
  * acknowledged write too, and one that was away may be the only one to have
- * kept its power. It takes part in a new choice when it returns. */
+ * kept its power. It takes part in a new choice when it returns.
+ *
+ * A change of attributes leaves no mark. The first lookup that sees one heals
+ * the copies from the one that has changed last. */
 
 #include "afr.h"
 #include "afr-self-heal.h"
@@ -35,13 +38,13 @@ afr_has_replied(struct afr_reply *reply)
 static int32_t
 afr_dirty_in(struct afr_reply *reply)
 {
-    int32_t *counters = NULL;
+    int dirty = 0;
 
-    if (!afr_has_replied(reply) || !IA_ISREG(reply->poststat.ia_type) ||
-        dict_get_ptr(reply->xdata, AFR_DIRTY, (void **)&counters))
-        return 0;
-    return be32toh(
-        counters[afr_index_for_transaction_type(AFR_DATA_TRANSACTION)]);
+    if (afr_has_replied(reply) && IA_ISREG(reply->poststat.ia_type))
+        afr_selfheal_fill_dirty(
+            THIS, &dirty, 0,
+            afr_index_for_transaction_type(AFR_DATA_TRANSACTION), reply->xdata);
+    return dirty;
 }
 
 /* Only a client's lookup asks for them. */
@@ -56,6 +59,14 @@ afr_locks_in(struct afr_reply *reply)
 }
 
 static gf_boolean_t
+afr_has_changed_later(struct iatt *own, struct iatt *theirs)
+{
+    return own->ia_ctime != theirs->ia_ctime
+               ? own->ia_ctime > theirs->ia_ctime
+               : own->ia_ctime_nsec > theirs->ia_ctime_nsec;
+}
+
+static gf_boolean_t
 afr_has_seen_more(struct afr_reply *one, struct afr_reply *other)
 {
     struct iatt *own = &one->poststat;
@@ -63,11 +74,9 @@ afr_has_seen_more(struct afr_reply *one, struct afr_reply *other)
 
     if (own->ia_size != theirs->ia_size)
         return own->ia_size > theirs->ia_size;
-    if (own->ia_ctime != theirs->ia_ctime)
-        return own->ia_ctime > theirs->ia_ctime;
-    if (own->ia_ctime_nsec != theirs->ia_ctime_nsec)
-        return own->ia_ctime_nsec > theirs->ia_ctime_nsec;
-    return afr_dirty_in(one) / RANK > afr_dirty_in(other) / RANK;
+    return afr_has_changed_later(own, theirs) ||
+           (!afr_has_changed_later(theirs, own) &&
+            afr_dirty_in(one) / RANK > afr_dirty_in(other) / RANK);
 }
 
 /* Returns the readable copies of the highest rank as bits, or 0 without one. */
@@ -200,4 +209,74 @@ afr_settle(xlator_t *this, uuid_t gfid)
     if (frame)
         AFR_STACK_DESTROY(frame);
     return ret;
+}
+
+/* Returns the full copy that has changed last, or -1 unless all copies have the
+ * file, its times and no mark. The root of an empty new brick is such a copy
+ * until it is marked, so the root never has one. */
+int
+afr_latest_unmarked(xlator_t *this, struct afr_reply *replies)
+{
+    afr_private_t *priv = this->private;
+    int latest = 0;
+
+    for (int i = 0; i < priv->child_count; i++) {
+        struct iatt *own = &replies[i].poststat;
+        dict_t *xdata = replies[i].xdata;
+
+        if (!afr_has_replied(&replies[i]) || __is_root_gfid(own->ia_gfid) ||
+            gf_uuid_compare(own->ia_gfid, replies[0].poststat.ia_gfid) ||
+            afr_is_pending_set(this, xdata, AFR_DATA_TRANSACTION) ||
+            afr_is_pending_set(this, xdata, AFR_METADATA_TRANSACTION))
+            return -1;
+        if (AFR_IS_ARBITER_BRICK(priv, i))
+            continue;
+        if (!dict_get_sizen(xdata, GF_XATTR_MDATA_KEY))
+            return -1;
+        if (afr_has_changed_later(own, &replies[latest].poststat))
+            latest = i;
+    }
+    return latest;
+}
+
+static gf_boolean_t
+afr_is_users_xattr(dict_t *xdata, char *key, data_t *value, void *unused)
+{
+    return !strncmp(key, "user.", SLEN("user.")) ||
+           !strncmp(key, "system.posix_acl_", SLEN("system.posix_acl_"));
+}
+
+/* Links and entries change times too, and their locks are not counted. So a
+ * ctime alone is no sign, and neither is a folder's mtime. */
+static gf_boolean_t
+afr_lacks_attributes(struct afr_reply *one, struct afr_reply *latest)
+{
+    struct iatt own = one->poststat;
+    struct iatt theirs = latest->poststat;
+
+    return afr_has_changed_later(&theirs, &own) &&
+           (!IA_EQUAL(own, theirs, prot) || !IA_EQUAL(own, theirs, uid) ||
+            !IA_EQUAL(own, theirs, gid) ||
+            (!IA_ISDIR(own.ia_type) && (!IA_EQUAL(own, theirs, mtime) ||
+                                        !IA_EQUAL(own, theirs, mtime_nsec))) ||
+            !are_dicts_equal(one->xdata, latest->xdata, afr_is_users_xattr,
+                             NULL, NULL));
+}
+
+/* For the replies of a lookup. Returns whether a copy lacks a change of
+ * attributes that neither a mark nor a lock explains. */
+gf_boolean_t
+afr_attributes_seem_abandoned(xlator_t *this, struct afr_reply *replies)
+{
+    afr_private_t *priv = this->private;
+    gf_boolean_t differ = _gf_false;
+    int latest = afr_latest_unmarked(this, replies);
+
+    for (int i = 0; latest >= 0 && i < priv->child_count; i++) {
+        if (afr_locks_in(&replies[i]))
+            return _gf_false;
+        differ |= !AFR_IS_ARBITER_BRICK(priv, i) &&
+                  afr_lacks_attributes(&replies[i], &replies[latest]);
+    }
+    return differ;
 }
