@@ -17,9 +17,6 @@
 #include "afr-self-heal.h"
 #include <glusterfs/syncop-utils.h>
 
-/* That a brick tells of one file. */
-#define MOST_PATHS 500
-
 /* A walk through a stale folder of the copy `child`. */
 typedef struct {
     xlator_t *this;
@@ -40,26 +37,33 @@ afr_occurrences(data_t *text, const char *word)
 }
 
 /* Returns 1 if all the file's names on that copy are in the heal's hidden
- * folder, or below it. Otherwise returns 0, or an error. */
+ * folder, or below it. Otherwise returns 0, or an error.
+ *
+ * A brick records only so many names. The others count as hidden if all of
+ * those are: that can keep a name too many, but loses no file. */
 static int
 afr_is_hidden_on(xlator_t *this, int child, loc_t *file)
 {
     afr_private_t *priv = this->private;
     struct iatt found = {0};
     dict_t *reply = NULL;
+    data_t *paths = NULL;
     uint32_t hidden = 0;
+    uint32_t recorded = 0;
     int ret = syncop_lookup(priv->children[child], file, &found, NULL, NULL,
                             NULL);
 
-    if (ret >= 0 && (IA_ISDIR(found.ia_type) || found.ia_nlink <= MOST_PATHS))
+    if (ret >= 0)
         ret = syncop_getxattr(priv->children[child], file, &reply,
                               GFID2PATH_VIRT_XATTR_KEY, NULL, NULL);
     if (!reply)
         return ret == -ENOTCONN ? ret : 0;
-    hidden = afr_occurrences(dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY),
-                             priv->anon_inode_name);
+    paths = dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY);
+    hidden = afr_occurrences(paths, priv->anon_inode_name);
+    recorded = 1 + afr_occurrences(paths, ":/");
     dict_unref(reply);
-    return hidden && (IA_ISDIR(found.ia_type) || hidden >= found.ia_nlink);
+    return hidden &&
+           (IA_ISDIR(found.ia_type) || hidden >= min(recorded, found.ia_nlink));
 }
 
 /* Returns 1 if all copies but `child` have hidden the file, 0, or an error. */
