@@ -162,12 +162,16 @@ def test_it_leaves_a_folder_that_the_source_has_removed(pool, nodes, top, file):
     assert contents(pool, nodes, top) == {file.replace("moved", f"moved.recovered-{moved}"): "synced"}
 
 
-@pytest.mark.parametrize("links", [2, 60], ids=["two", "more than a brick records"])
+LINKS = {"two": range(1, 3), "more than a brick records": range(1, 61), "only unrecorded ones": range(59, 61)}
+
+
+@pytest.mark.parametrize("links", LINKS.values(), ids=LINKS)
 @pytest.mark.parametrize("first", ["new", "top"])
 def test_a_file_with_several_links_leaves_a_removed_folder(pool, nodes, top, first, links):
-    pool.shell(CLIENT, f"cd /m/{top}/old; printf synced > 1; seq 2 {links} | xargs -n 1 ln 1")
+    made = f"printf synced > 1; seq 2 {links[-1]} | xargs -n 1 ln 1; seq {links[0] - 1} | xargs rm -f"
+    pool.shell(CLIENT, f"cd /m/{top}/old; {made}")
     old = gfid_at(str(brick(pool, 1) / top / "old"))
-    for name in range(1, links + 1):
+    for name in links:
         move_on_one_copy(pool, f"{top}/old/{name}", f"{top}/new/{name}")
     remove_on_one_copy(pool, f"{top}/old")
     if first == "new":

@@ -36,6 +36,22 @@ afr_occurrences(data_t *text, const char *word)
     return count;
 }
 
+/* Returns 1 if that copy's hidden folder has entries, 0, or an error. */
+static int
+afr_hides_entries(xlator_t *this, int child)
+{
+    inode_t *hidden = NULL;
+    int ret = afr_anon_inode_create(this, child, &hidden);
+
+    if (!ret && hidden)
+        ret = afr_selfheal_has_entries(this, child, hidden);
+    else if (ret != -ENOTCONN) /* it has no room for that folder */
+        ret = 0;
+    if (hidden)
+        inode_unref(hidden);
+    return ret;
+}
+
 /* Returns 1 if all the file's names on that copy are in the heal's hidden
  * folder, or below it. Otherwise returns 0, or an error.
  *
@@ -53,11 +69,14 @@ afr_is_hidden_on(xlator_t *this, int child, loc_t *file)
     int ret = syncop_lookup(priv->children[child], file, &found, NULL, NULL,
                             NULL);
 
-    if (ret >= 0)
-        ret = syncop_getxattr(priv->children[child], file, &reply,
-                              GFID2PATH_VIRT_XATTR_KEY, NULL, NULL);
-    if (!reply)
+    if (ret < 0)
         return ret == -ENOTCONN ? ret : 0;
+    ret = syncop_getxattr(priv->children[child], file, &reply,
+                          GFID2PATH_VIRT_XATTR_KEY, NULL, NULL);
+    if (ret == -ENODATA) /* it has recorded none */
+        ret = afr_hides_entries(this, child);
+    if (!reply)
+        return ret == -ENOTCONN || ret == 1 ? ret : 0;
     paths = dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY);
     hidden = afr_occurrences(paths, priv->anon_inode_name);
     recorded = 1 + afr_occurrences(paths, ":/");
@@ -191,17 +210,8 @@ afr_others_hide_entries(xlator_t *this, int child)
     int ret = 1;
 
     for (int i = 0; ret == 1 && i < priv->child_count; i++) {
-        inode_t *hidden = NULL;
-
-        if (i == child)
-            continue;
-        ret = afr_anon_inode_create(this, i, &hidden);
-        if (!ret && hidden)
-            ret = afr_selfheal_has_entries(this, i, hidden);
-        else if (ret != -ENOTCONN) /* it has no room for that folder */
-            ret = 0;
-        if (hidden)
-            inode_unref(hidden);
+        if (i != child)
+            ret = afr_hides_entries(this, i);
     }
     return ret;
 }
