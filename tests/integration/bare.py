@@ -80,11 +80,13 @@ def start_volume(
     folders: Iterable[str] = ("brick",),
     options: Mapping[str, str] = COMMON,
     copies: int | None = None,
+    arbiter: bool = False,
 ) -> None:
     """Creates and starts a volume with a brick in each folder of each node. A replica set has `copies`
     consecutive nodes, by default all."""
     bricks = [f"{host(node)}:/data/{folder}" for folder in folders for node in nodes]
-    pool.gluster(nodes[0], "volume", "create", name, "replica", str(copies or len(nodes)), *bricks, "force")
+    kind = ("replica", str(copies or len(nodes)), *(("arbiter", "1") if arbiter else ()))
+    pool.gluster(nodes[0], "volume", "create", name, *kind, *bricks, "force")
     if options:
         set_options(pool, options, nodes[0], name)
     pool.gluster(nodes[0], "volume", "start", name)

@@ -47,7 +47,7 @@ def searches(seed=1, minutes=10):
             {"THOROUGH": "1", "SIMULATION_HISTORIES": "5000", "SIMULATION_SEED": first, "GUARD_SEED": first},
         ),
         "differential": Run(
-            files("integration/sharing/test_differential.py"), ("-n", "2", "-s"), timed("DIFFERENTIAL")
+            files("integration/sharing/test_differential.py"), ("-n", "3", "-s"), timed("DIFFERENTIAL")
         ),
         "overlap": Run(files("integration/sharing/test_overlap.py"), ("-n", "2", "-s"), timed("OVERLAP")),
         "operator": Run(files("integration/operator"), ("-n", "2", "-rP"), timed("OPERATOR")),

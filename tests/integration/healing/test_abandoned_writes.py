@@ -11,7 +11,7 @@ from gluster_sidecar.common.gluster.gfid import gfid_at
 from gluster_sidecar.common.gluster.pending_index import ANYBODY, DIRTY, DIRTY_INDEX, scan
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
-from tests.integration.bare import await_bricks, bricks_away
+from tests.integration.bare import await_bricks, bricks_away, heal, set_options, slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import CLIENTS, shared_volume
 
@@ -60,6 +60,14 @@ def abandon_write(pool, names, offset):
             (brick / DIRTY_INDEX / gfid_at(str(file))).touch()
             if node == HOLDER:
                 file.write_bytes(OLD[:offset] + b"last")
+
+
+def advance_ctimes(pool, names):
+    with bricks_away(pool, READER, (HOLDER,), "brick"):  # a brick keeps the times in its memory
+        for file in (pool.files(HOLDER) / "data/brick" / name for name in names):
+            times = bytearray(os.getxattr(file, TIMES))
+            times[CTIME] = (int.from_bytes(times[CTIME]) + 1).to_bytes(8)
+            os.setxattr(file, TIMES, times)
 
 
 def healed(pool, names):
@@ -134,11 +142,24 @@ def test_a_reader_gives_all_copies_the_attributes_that_only_one_got(pool, names,
         file = pool.files(HOLDER) / "data/brick" / name
         wait_for("its last write is over", lambda file=file: not any(os.getxattr(file, DIRTY)))
         change(file)
-        times = bytearray(os.getxattr(file, TIMES))
-        times[CTIME] = (int.from_bytes(times[CTIME]) + 1).to_bytes(8)
-        os.setxattr(file, TIMES, times)
-    with bricks_away(pool, READER, (HOLDER,), "brick"):
-        pass  # a brick keeps the times in its memory
+    advance_ctimes(pool, names)
     assert [name for name in names if not has_it(pool.files(READER) / "m" / name)] == []
     for node in NODES:
         assert all(has_it(pool.files(node) / "data/brick" / name) for name in names)
+
+
+def test_the_zeros_with_which_a_heal_extends_a_copy_reach_no_reader(tmp_path):
+    """A truncation has reached one of two copies. The longer one wins, and leaves during the heal."""
+    source, size = 1, 4 << 20
+    options = slow_disk("read", 1) | {"cluster.self-heal-daemon": "off"}
+    with shared_volume(tmp_path, "1x3", options, arbiter=True) as pool:
+        sink = pool.files(HOLDER) / "data/brick/file"
+        (pool.files(WRITER) / "m/file").write_bytes(b"x" * size)
+        abandon_write(pool, ["file"], offset=0)
+        advance_ctimes(pool, ["file"])
+        set_options(pool, {"cluster.self-heal-daemon": "on"})
+        wait_for("the heal has begun", lambda: sink.stat().st_size == size)
+        with bricks_away(pool, READER, (source,), "brick"), pytest.raises(OSError, match="not connected"):
+            on_mount(pool, ["file"])
+        heal(pool, *NODES)
+        assert sink.read_bytes() == b"x" * size

@@ -21,6 +21,7 @@ from tests.integration.bare import (
     power_on,
     set_options,
     slow_disk,
+    start_volume,
 )
 from tests.integration.commands import run, wait_for
 from tests.integration.sharing.pools import DUMP, applications, cut_off, requests
@@ -48,10 +49,7 @@ def pool(tmp_path, request):
     with bare(tmp_path, *NODES, CLIENT) as pool:
         for node in NODES[1:]:
             become_peers(pool, 1, node)
-        kind = ("replica", "3", *(("arbiter", "1") if arbiter else ()))
-        pool.gluster(1, "volume", "create", "data", *kind, *(f"{host(n)}:/data/brick" for n in NODES))
-        set_options(pool, common(3, arbiter=arbiter) | {DAEMON: "off"})
-        pool.gluster(1, "volume", "start", "data")
+        start_volume(pool, *NODES, options=common(3, arbiter=arbiter) | {DAEMON: "off"}, arbiter=arbiter)
         mount(pool, CLIENT, bricks=len(NODES))
         yield pool
 

@@ -28,14 +28,14 @@ DUMP = (
 
 
 @contextmanager
-def shared_volume(folder, layout, options=None, rootfs=None, **disks):
+def shared_volume(folder, layout, options=None, rootfs=None, arbiter=False, **disks):
     nodes, copies = LAYOUTS[layout]
     # All machines here have one host name, so each client would take the same copy for its local one.
-    chosen = common(copies, arbiter=False) | {"cluster.choose-local": "off"} | (options or {})
+    chosen = common(copies, arbiter=arbiter) | {"cluster.choose-local": "off"} | (options or {})
     with bare(folder, *nodes, *CLIENTS, rootfs=rootfs, **disks) as pool:
         for node in nodes[1:]:
             become_peers(pool, 1, node)
-        start_volume(pool, *nodes, options=chosen, copies=copies)
+        start_volume(pool, *nodes, options=chosen, copies=copies, arbiter=arbiter)
         for client in CLIENTS:
             mount(pool, client, bricks=len(nodes))
         yield pool

@@ -13,8 +13,13 @@ pytestmark = pytest.mark.lab
 
 
 @pytest.mark.parametrize(
-    ("layout", "seed"), [("1x3", 1), pytest.param("2x2", 1001, marks=pytest.mark.thorough)]
+    ("layout", "arbiter", "seed"),
+    [
+        pytest.param("1x3", False, 1, id="1x3"),
+        pytest.param("2x2", False, 1001, id="2x2", marks=pytest.mark.thorough),
+        pytest.param("1x3", True, 2001, id="witness", marks=pytest.mark.thorough),
+    ],
 )
-def test_random_calls_give_what_they_give_on_ext4(tmp_path, layout, seed):
-    with claims_on(tmp_path, layout, disk_size="8G") as claims:
+def test_random_calls_give_what_they_give_on_ext4(tmp_path, layout, arbiter, seed):
+    with claims_on(tmp_path, layout, arbiter=arbiter, disk_size="8G") as claims:
         assert differences_beside_events(claims, LAYOUTS[layout][1], seed) == []

@@ -164,6 +164,58 @@ afr_settle_locked(call_frame_t *frame, inode_t *inode,
     return !ret;
 }
 
+/* All copies but `sink` blame it for its contents. Returns 0 or an error. */
+static int
+afr_blame_contents(call_frame_t *frame, inode_t *inode, int sink)
+{
+    afr_private_t *priv = frame->this->private;
+    int32_t counters[AFR_NUM_CHANGE_LOGS] = {0};
+    dict_t *mark = dict_new();
+    int ret = -ENOMEM;
+
+    counters[afr_index_for_transaction_type(AFR_DATA_TRANSACTION)] = htobe32(1);
+    if (mark)
+        ret = dict_set_static_bin(mark, priv->pending_key[sink], counters,
+                                  sizeof(counters));
+    for (int i = 0; !ret && i < priv->child_count; i++) {
+        if (i != sink)
+            ret = afr_selfheal_post_op(frame, frame->this, inode, i, mark,
+                                       NULL);
+    }
+    if (mark)
+        dict_unref(mark);
+    return ret;
+}
+
+/* A heal first extends a shorter sink with zeros. From then on that is no
+ * version of the file, so it must be blamed. Needs the file's lock on all
+ * copies. Returns how many sinks it has blamed, or an error. */
+int
+afr_blame_shorter_sinks(call_frame_t *frame, inode_t *inode, int source,
+                        unsigned char *sinks, struct afr_reply *replies)
+{
+    afr_private_t *priv = frame->this->private;
+    int blamed = 0;
+
+    for (int i = 0; i < priv->child_count; i++) {
+        int pending = 0;
+        int ret = 0;
+
+        if (!sinks[i] || AFR_IS_ARBITER_BRICK(priv, i) ||
+            replies[i].poststat.ia_size >= replies[source].poststat.ia_size)
+            continue;
+        afr_selfheal_fill_cell(
+            priv, replies[source].xdata, &pending, i,
+            afr_index_for_transaction_type(AFR_DATA_TRANSACTION));
+        if (AFR_BLAME(pending))
+            continue;
+        if ((ret = afr_blame_contents(frame, inode, i)))
+            return ret;
+        blamed++;
+    }
+    return blamed;
+}
+
 /* For the replies of a lookup. Returns the file's GFID if no lock explains its
  * marks, else NULL. Only afr_settle() can be sure. */
 unsigned char *
