@@ -13,8 +13,6 @@ import pytest
 from lab.errors import LabError
 from lab.tools import apt, cache, engine, go, programs
 
-CHECKOUT = Path(__file__).resolve().parents[2]
-
 
 @pytest.fixture(autouse=True)
 def _own_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,7 +24,6 @@ from gluster_sidecar.storage_node.planner import actions as do
 
 from tests.sidecar.world import World
 
-STEADY: Final = planner.Decision("steady")
 Key = tuple[str, int]
 """An object's kind and node. The node is 0 for cluster-wide objects."""
 CHAIN: Final = ("disk", "volume", "claim", "controller", "member")

@@ -13,7 +13,6 @@ from lab.standins.install import Origins, install
 from tests.standins.workbench import ROOT
 
 PYTHON = ROOT / ".venv/bin/python"
-KUBERNETES = "resource-kubernetes-v{}"
 
 
 @pytest.fixture(autouse=True)

@@ -43,21 +43,6 @@ def driver(machine: Machine) -> Iterator[Driver]:
     made.channel.close()
 
 
-@pytest.fixture
-def pods(machine: Machine, driver: Driver, request: pytest.FixtureRequest) -> Iterator[Any]:
-    made: list[Pod] = []
-
-    def pod() -> Pod:
-        made.append(Pod(machine, driver, f"{request.node.name[:40]}-{len(made)}"))
-        return made[-1]
-
-    yield pod
-    for one in made:
-        one.end()
-        assert one.layers() == []
-    wait_for("no client is left", lambda: machine.clients() == [])
-
-
 @contextmanager
 def hung(machine: Machine) -> Iterator[None]:
     machine.shell("pkill -STOP -f '^/usr/sbin/glusterfsd .*data-brick'")

@@ -42,19 +42,14 @@ def nft(*words: str) -> str:
     return answer.output
 
 
-def kube_node_rules(
-    table: str,
-    clients: list[Network],
-    file: Path = Path(KUBE_NODES_FILE),
-    fenced_file: Path = Path(FENCED_FILE),
-) -> str:
+def kube_node_rules(table: str, clients: list[Network], file: Path = Path(KUBE_NODES_FILE)) -> str:
     """Returns rules that admit `clients` and the Kubernetes nodes that the sidecar last reported.
 
     Returns an empty string while no Kubernetes nodes are known. The ports are then as open as without a
     table: unknown does not mean "nobody", and copies that cannot reach each other are worse.
     """
     known = _networks(file)
-    return for_kube_nodes(table, (*known, *clients), _networks(fenced_file)) if known else ""
+    return for_kube_nodes(table, (*known, *clients), _networks(Path(FENCED_FILE))) if known else ""
 
 
 def _networks(file: Path) -> list[Network]:

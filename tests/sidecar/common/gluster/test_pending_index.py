@@ -25,7 +25,6 @@ from gluster_sidecar.storage_node.report import trouble
 from tests.sidecar.common.kube.fakes import config_map
 from tests.sidecar.storage_node.planner.worlds import formed
 
-PATH = "/data/brick"
 CLEAR, MARKED = bytes(12), bytes(11) + b"\1"
 
 

@@ -20,6 +20,7 @@ from gluster_sidecar.storage_node.planner.crash_recovery import (
     to_mark,
 )
 
+from tests.sidecar.storage_node.planner.worlds import reports
 from tests.sidecar.world import WATCH, World, brick, process
 
 CUT = Unclean("a1b2", 1_800_000_000)
@@ -52,10 +53,6 @@ def orders(cluster: Cluster) -> dict[int, tuple[Standing, Standing]]:
     return {
         n: (one.names, one.contents) for one in to_mark(cluster) for n in (1, 2, 3) if brick(n) == one.other
     }
-
-
-def reports(cluster: Cluster, node: int, **fields: Any) -> Cluster:
-    return replace(cluster, members={**cluster.members, node: replace(cluster.members[node], **fields)})
 
 
 def knows(cluster: Cluster, **fields: Any) -> Cluster:

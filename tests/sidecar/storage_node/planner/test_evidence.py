@@ -15,16 +15,13 @@ from tests.sidecar.storage_node.planner.worlds import (
     formed,
     lose_disk,
     one_copy_in_doubt,
+    replaces,
     report_clear,
     silence,
     three_with_a_lost_disk_and_no_memory,
     two_of_which_one_was_restarted_before_the_other_was_lost,
 )
 from tests.sidecar.world import World, brick, host, process
-
-
-def replaces(world: World) -> bool:
-    return any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
 
 
 def test_with_three_copies_a_majority_without_mutual_blame_is_enough() -> None:

@@ -15,7 +15,7 @@ from gluster_sidecar.storage_node.planner import actions as do
 from gluster_sidecar.storage_node.planner.rollout import SUCCESSOR_AFTER
 
 from tests.sidecar.clusters import once_noted
-from tests.sidecar.storage_node.planner.worlds import formed, long_so, lose_disk, silence
+from tests.sidecar.storage_node.planner.worlds import formed, long_so, lose_disk, replaces, silence
 from tests.sidecar.world import START, World, brick, host
 
 # -- a disk that was lost
@@ -98,7 +98,7 @@ def test_a_survivor_that_was_down_since_the_set_was_in_sync_is_no_source() -> No
     world.heals = 0
     world.decide()
     lose_disk(world, 4)
-    assert any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
+    assert replaces(world)
 
 
 def test_a_survivor_that_has_not_caught_up_since_its_own_start_is_no_source() -> None:
@@ -269,7 +269,7 @@ def test_a_node_is_not_replaced_within_its_grace_period() -> None:
     silence(world, 3)
     world.decide()
     world.now += timedelta(seconds=599)
-    assert not any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
+    assert not replaces(world)
 
 
 def test_a_spare_replaces_a_node_that_stays_down() -> None:
@@ -309,7 +309,7 @@ def test_the_grace_period_resets_when_a_node_returns() -> None:
     silence(world, 3)
     world.decide()
     world.now += timedelta(seconds=500)
-    assert not any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
+    assert not replaces(world)
 
 
 def test_no_node_is_replaced_without_a_grace_period() -> None:
@@ -319,7 +319,7 @@ def test_no_node_is_replaced_without_a_grace_period() -> None:
     silence(world, 3)
     world.decide()
     world.now += timedelta(days=365)
-    assert not any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
+    assert not replaces(world)
 
 
 def test_a_replaced_node_that_returns_waits_as_a_spare() -> None:

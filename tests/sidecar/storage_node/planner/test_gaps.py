@@ -14,7 +14,7 @@ from gluster_sidecar.storage_node.controller.memory import GAP, Memory
 from gluster_sidecar.storage_node.planner import actions as do
 from gluster_sidecar.storage_node.planner.safety import QUORUM_TYPE, entries_missing
 
-from tests.sidecar.storage_node.planner.worlds import formed, lose_disk, silence
+from tests.sidecar.storage_node.planner.worlds import formed, lose_disk, replaces, silence
 from tests.sidecar.world import WATCH, World, brick, host
 
 
@@ -22,10 +22,6 @@ def with_a_gone_disk() -> World:
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     return world
-
-
-def replaces(world: World) -> bool:
-    return any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
 
 
 # -- a brick that went down and came back unobserved

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
-from typing import Any
 
 import pytest
 from gluster_sidecar.common.model import Blame, Cluster
@@ -16,7 +15,7 @@ from gluster_sidecar.storage_node.planner.guard import why_kept
 from gluster_sidecar.storage_node.planner.replaced import fenced
 from gluster_sidecar.storage_node.report.trouble import troubles
 
-from tests.sidecar.storage_node.planner.worlds import formed, silence
+from tests.sidecar.storage_node.planner.worlds import formed, reports, silence
 from tests.sidecar.world import World, brick, process
 
 OLD = frozenset({"/data/brick"})
@@ -33,10 +32,6 @@ def overdue(*spares: int, replication: int = 2) -> World:
 
 def new_bricks(cluster: Cluster) -> list[str]:
     return [step.new for step in planner.plan(cluster, Settings()).steps if isinstance(step, do.ReplaceBrick)]
-
-
-def reporting(cluster: Cluster, node: int, **said: Any) -> Cluster:
-    return replace(cluster, members={**cluster.members, node: replace(cluster.members[node], **said)})
 
 
 @pytest.mark.parametrize("hours", [-1, 1])
@@ -56,7 +51,7 @@ def test_the_grace_period_runs_on_the_leaders_clock(hours: int) -> None:
 @pytest.mark.parametrize(("lacks", "said"), [("space", {"free": 1 << 29}), ("inodes", {"inodes_free": 99})])
 def test_no_brick_is_made_beside_an_old_one_that_leaves_no_room(lacks: str, said: dict[str, int]) -> None:
     alone, two = (
-        reporting(reporting(overdue(*spares).cluster(1), 1, inodes_used=100), 5, earlier=OLD, **said)
+        reports(reports(overdue(*spares).cluster(1), 1, inodes_used=100), 5, earlier=OLD, **said)
         for spares in ((5,), (5, 6))
     )
     assert new_bricks(alone) == []
@@ -68,7 +63,7 @@ def test_no_brick_is_made_beside_an_old_one_that_leaves_no_room(lacks: str, said
 
 
 def test_an_old_brick_that_leaves_room_is_no_obstacle() -> None:
-    assert new_bricks(reporting(overdue(5).cluster(1), 5, earlier=OLD)) == [brick(5)]
+    assert new_bricks(reports(overdue(5).cluster(1), 5, earlier=OLD)) == [brick(5)]
 
 
 def test_a_brick_is_fenced_once_it_has_left_the_volume() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
+from typing import Any
 
 from gluster_sidecar.common.model import Blame, Cluster
 from gluster_sidecar.contract.settings import Settings
@@ -113,3 +114,11 @@ def half_replaced_beside_a_restarted_copy() -> World:
     world.caught_up[3] = ""
     world.notes = replace(world.notes, in_sync=frozenset({brick(1), brick(2)}))
     return world
+
+
+def replaces(world: World) -> bool:
+    return any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
+
+
+def reports(cluster: Cluster, node: int, **fields: Any) -> Cluster:
+    return replace(cluster, members={**cluster.members, node: replace(cluster.members[node], **fields)})
