@@ -33,10 +33,10 @@ def up(lab: Lab, project: Path, say: Say) -> None:
     """Runs `pulumi up` in the project's folder, with its output on the terminal. Raises LabError."""
     env = environment(lab)
     _quiet(["pulumi", "login", env["PULUMI_BACKEND_URL"]], project, env)
-    name = prepare(lab.paths.pulumi_state, project, say)
-    _quiet(["pulumi", "stack", "select", "--create", name], project, env)
+    copy_settings(project, say)
+    _quiet(["pulumi", "stack", "select", "--create", STACK], project, env)
     if _abandoned(lab.paths.pulumi_state):
-        _quiet(["pulumi", "cancel", "--yes", name], project, env)
+        _quiet(["pulumi", "cancel", "--yes", STACK], project, env)
     child = subprocess.Popen(["pulumi", "up", "--yes", "--skip-preview"], cwd=project, env=env)
     try:
         status = child.wait()
@@ -48,20 +48,15 @@ def up(lab: Lab, project: Path, say: Say) -> None:
         raise LabError(f"pulumi up in {project} failed; the lab runs: `make shell`, then try `pulumi up`")
 
 
-def prepare(state: Path, project: Path, say: Say) -> str:
-    """Returns the name of the stack, and writes the settings of a new one. A lab that an earlier release has
-    started keeps its stack."""
-    existing = {file.stem for file in state.glob(".pulumi/stacks/*/*.json")}
+def copy_settings(project: Path, say: Say) -> None:
+    """Gives the stack its settings if it has none, or says that the shipped ones have changed since."""
     shipped, own = (project / f"Pulumi.{name}.yaml" for name in (SHIPPED, STACK))
     origin = own.with_suffix(".origin")  # times say nothing, because Pulumi rewrites the copy
-    if SHIPPED in existing and STACK not in existing:
-        return SHIPPED
     if shipped.exists() and not own.exists():
         for copy in (origin, own):
             shutil.copyfile(shipped, copy)
     elif shipped.exists() and not (origin.exists() and origin.read_bytes() == shipped.read_bytes()):
         say(f"{shipped.name} has changed, but the lab's settings are in {own.name}: delete that to copy them")
-    return STACK
 
 
 def _quiet(argv: list[str], project: Path, env: Mapping[str, str]) -> None:

@@ -49,30 +49,24 @@ def test_a_download_is_checked_and_runs_by_name(tmp_path: Path) -> None:
 def test_the_labs_stack_has_an_ignored_copy_of_the_settings(tmp_path: Path) -> None:
     shipped, own = tmp_path / "Pulumi.dev.yaml", tmp_path / "Pulumi.lab.yaml"
     shipped.write_text("shipped")
-    assert stack.prepare(tmp_path, tmp_path, print) == "lab"
+    stack.copy_settings(tmp_path, print)
     assert own.read_text() == "shipped"
     own.write_text("changed by pulumi")
-    stack.prepare(tmp_path, tmp_path, print)
+    stack.copy_settings(tmp_path, print)
     assert (shipped.read_text(), own.read_text()) == ("shipped", "changed by pulumi")
     assert f"/{own.name}" in (CHECKOUT / ".gitignore").read_text().split()
-
-
-def test_a_lab_of_an_earlier_release_keeps_its_stack(tmp_path: Path) -> None:
-    (folder := tmp_path / ".pulumi/stacks/gluster-stack").mkdir(parents=True)
-    (folder / "dev.json").touch()
-    assert stack.prepare(tmp_path, tmp_path, print) == "dev"
 
 
 def test_an_edit_of_the_shipped_settings_is_named_even_after_pulumi_wrote_the_copy(tmp_path: Path) -> None:
     shipped, own = tmp_path / "Pulumi.dev.yaml", tmp_path / "Pulumi.lab.yaml"
     shipped.write_text("shipped")
-    stack.prepare(tmp_path, tmp_path, pytest.fail)
+    stack.copy_settings(tmp_path, pytest.fail)
     shipped.write_text("edited")
     own.write_text("changed by pulumi")
     said = list[str]()
-    stack.prepare(tmp_path, tmp_path, said.append)
+    stack.copy_settings(tmp_path, said.append)
     assert [line.partition(",")[0] for line in said] == ["Pulumi.dev.yaml has changed"]
     own.unlink()
     for _ in range(2):
-        stack.prepare(tmp_path, tmp_path, pytest.fail)
+        stack.copy_settings(tmp_path, pytest.fail)
     assert own.read_text() == "edited"
