@@ -40,7 +40,7 @@ def _broken(cluster: Cluster, volume: Volume | None, in_sync: set[str], step: do
             if not volume or not task or task.state is not TaskState.DONE or task.failures != 0:
                 return "not all data is known to be moved"
             leaving = {brick.node for brick in volume.bricks if brick.id in task.bricks}
-            if any(m.searched not in (None, task.id) for n, m in cluster.members.items() if n in leaving):
+            if any(m.searched != task.id for n, m in cluster.members.items() if n in leaving):
                 return "nobody searched its brick for files"
             return "" if _all_up(volume) else "a brick is not known to be up"
         case do.DetachPeer(name, force):

@@ -92,7 +92,7 @@ class Member:
     place: str | None = None
     """Path for its next brick: one that never held a brick. None: its disk could not be read."""
     earlier: frozenset[str] | None = None
-    """As `MemberKey.EARLIER`; None if the sidecar's release is too old to report it."""
+    """As `MemberKey.EARLIER`; None in an object that no sidecar since 0.4.0 has written."""
     spare: bool = False
     disk: str = ""
     """Why its disk accepts no writes, as last reported; empty if it accepts them."""
@@ -127,8 +127,8 @@ class Member:
     """The `Plan.version` that the node knew during that scan."""
     search: str = ""
     """As `MemberKey.SEARCH`."""
-    searched: str | None = None
-    """The `search` that it has completed; None if the sidecar's release is too old to search."""
+    searched: str = ""
+    """The `search` that it has completed."""
     found: tuple[str, ...] = ()
     """A few of the files that it found."""
     leaves: bool = False

@@ -93,15 +93,13 @@ def with_found(cluster: Cluster, removal: Task) -> Task:
     if removal.state is not TaskState.DONE or removal.failures is None or len(members) < len(hosts):
         return removal
     found = {name for member in members if member.searched == removal.id for name in member.found}
-    if any(member.searched is None for member in members):
-        return replace(removal, failures=removal.failures + len(found))
     return replace(removal, failures=len(found), disputed=removal.failures > 0)
 
 
 def _searching(cluster: Cluster, volume: Volume, removal: Task) -> list[int]:
     """Nodes that have yet to say whether files are left in their bricks."""
     members = [m for node in _nodes(volume, removal) if (m := cluster.members.get(node)) is not None]
-    return [member.node for member in members if member.searched not in (None, removal.id)]
+    return [member.node for member in members if member.searched != removal.id]
 
 
 def drain(cluster: Cluster, settings: Settings) -> Iterator[Step]:

@@ -196,20 +196,14 @@ def test_files_found_on_a_leaving_brick_are_moved_before_its_removal() -> None:
     cluster = world.cluster(1)
     assert [to_search(cluster, node) for node in (1, 2, 3, 4)] == ["", "", "t", "t"]
     assert to_search(replace(cluster, pool=None), 3) == "", "it is told while glusterd does not answer, too"
-    for said, step in (("earlier", do.Wait), ("t", do.CommitRemoval), (None, do.CommitRemoval)):
+    for said, step in (("earlier", do.Wait), ("t", do.CommitRemoval), ("", do.Wait)):
         members = {n: replace(m, searched=said if n == 3 else "t") for n, m in cluster.members.items()}
         decision = planner.plan(replace(cluster, members=members), world.settings)
         assert isinstance(decision.steps[-1], step), said
 
 
-@pytest.mark.parametrize(
-    ("searched", "step"),
-    [("t", do.CommitRemoval("data", LEAVING, force=True)), (None, do.StopRemoval("data", LEAVING))],
-)
-def test_files_that_applications_deleted_meanwhile_do_not_hold_up_a_removal(
-    searched: str | None, step: do.Action
-) -> None:
-    """GlusterFS counts them as failed. An older sidecar cannot tell them from those that are left."""
+def test_files_that_applications_deleted_meanwhile_do_not_hold_up_a_removal() -> None:
+    """GlusterFS counts them as failed."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     assert world.volume is not None
@@ -218,11 +212,11 @@ def test_files_that_applications_deleted_meanwhile_do_not_hold_up_a_removal(
     cluster = world.cluster(1)
     assert cluster.pool
     assert cluster.pool.volume
-    members = {n: replace(m, searched=searched) for n, m in cluster.members.items()}
+    members = {n: replace(m, searched="t") for n, m in cluster.members.items()}
     seen = replace(cluster, members=members)
     volume = replace(cluster.pool.volume, removal=with_found(seen, removal))
     seen = replace(seen, pool=replace(cluster.pool, volume=volume))
-    assert planner.plan(seen, world.settings).steps[-1] == step
+    assert planner.plan(seen, world.settings).steps[-1] == do.CommitRemoval("data", LEAVING, force=True)
 
 
 def test_data_is_not_spread_over_bricks_that_leave() -> None:

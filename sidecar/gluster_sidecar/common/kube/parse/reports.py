@@ -93,7 +93,7 @@ def member(item: Object) -> Member | None:
         left=parse_left(data.get(MemberKey.LEFT, "")),
         left_plan=data.get(MemberKey.LEFT_PLAN, ""),
         search=data.get(MemberKey.SEARCH, ""),
-        searched=data[MemberKey.SEARCHED].partition("\n")[0] if MemberKey.SEARCHED in data else None,
+        searched=data.get(MemberKey.SEARCHED, "").partition("\n")[0],
         found=tuple(data.get(MemberKey.SEARCHED, "").splitlines()[1:]),
         leaves=data.get(MemberKey.LEAVES) == "true",
         override=" ".join(annotations.get(OVERRIDE_ANNOTATION, "").split()),
