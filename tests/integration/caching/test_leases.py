@@ -1,13 +1,12 @@
 """A client caches quiet files for minutes, and still sees each change (fuse-leases.patch)."""
 
 import os
-import re
 import stat
 
 import pytest
 
 from tests.integration.bare import await_bricks, heal, remount
-from tests.integration.caching.quiet_files import NAMES, pool, sides
+from tests.integration.caching.quiet_files import NAMES, STORES_PAGES, pool, sides
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import (
     CLIENT,
@@ -26,7 +25,6 @@ __all__ = ["pool", "sides", "start"]
 
 pytestmark = [pytest.mark.lab]
 
-KERNEL = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2]))
 NODES = (1, 2, 3)
 A, B = CLIENTS
 PAST_THE_TIMEOUTS = 2.1
@@ -203,7 +201,7 @@ def test_a_change_through_an_inode_from_before_a_change_of_the_volume_revokes_th
         await_bricks(pool, client, len(NODES))
 
 
-@pytest.mark.skipif(KERNEL < (6, 12), reason="no pages are stored before Linux 6.12")
+@pytest.mark.skipif(not STORES_PAGES, reason="no pages are stored before Linux 6.12")
 def test_the_first_open_of_a_listed_file_fills_the_page_cache(pool, start):
     """Without fuse-leases.patch, the kernel has no page before the first read."""
     texts = {f"f{size}": "x" * (size - 1) + "y" for size in (1, 4095, 4096, 10_000)}

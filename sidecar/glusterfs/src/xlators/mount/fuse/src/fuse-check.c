@@ -92,7 +92,10 @@ fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
                                   dict_get_sizen(xdata, GF_NO_GOOD_COPY);
             check->foreign_appends = xdata &&
                                      dict_get_sizen(xdata, GF_FOREIGN_APPENDS);
-            if (xdata && state->open.frame &&
+            if (check->quiet && xdata && dict_get_sizen(xdata, GF_UNCHANGED))
+                check->is_granted = fuse_take_grant(state,
+                                                    fuse_kernel_inode(state));
+            if (xdata && (state->open.frame || check->quiet) &&
                 (check->contents = dict_get_sizen(xdata, GF_CONTENT_KEY)))
                 data_ref(check->contents);
         }
@@ -121,6 +124,8 @@ fuse_check_wind(fuse_state_t *state)
     gf_uuid_copy(loc->gfid, loc->inode->gfid);
     if (frame && xdata && !dict_set_int8(xdata, GF_CONTENT_VERSION, 0) &&
         (loc->name || !dict_set_int8(xdata, GF_EVEN_DELETED, 1)) &&
+        !(loc->name && state->check.quiet &&
+          dict_set_uint32(xdata, GF_UNCHANGED, state->check.quiet)) &&
         (loc->path || inode_path(loc->inode, NULL, (char **)&loc->path) > 0)) {
         frame->root->state = state;
         frame->root->op = frame->op = GF_FOP_LOOKUP;
@@ -334,12 +339,10 @@ fuse_open_confirmed(fuse_state_t *state)
 {
     gf_boolean_t suffices = _gf_false;
 
+    if (!fuse_take_grant(state, state->loc.inode))
+        return _gf_false;
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        if (gf_now_ns() >= state->began + SLACK || !fuse_lease_holds(node))
-            continue;
-        node->lease.read_grant_end = state->began - SLACK +
-                                     GF_GRANT_MS * MILLISECOND;
         if ((suffices = fuse_needs_no_check(node)))
             fuse_confirm(state, node);
     }
@@ -348,18 +351,20 @@ fuse_open_confirmed(fuse_state_t *state)
 
 /* A brick waits for a silent holder twice as long as this one trusts it. */
 static gf_boolean_t
-fuse_has_grant(fuse_node_t *node)
+fuse_has_grant(fuse_state_t *state, fuse_node_t *node)
 {
     fuse_news_t news = fuse_news();
     uint64_t now = gf_now_ns();
 
     return now < node->lease.read_grant_end && !node->wants_no_grant &&
            news.from_all && now < news.heard + GF_RECALL_MS / 2 * MILLISECOND &&
-           fuse_needs_no_check(node);
+           (state->check.quiet
+                ? state->check.is_granted && fuse_lease_holds(node)
+                : fuse_needs_no_check(node));
 }
 
-/* After fuse_open_skips_check(). Whether the bricks need not be asked at all.
- * They must know of a program that runs, and of a close beside a lock. */
+/* After fuse_open_skips_check(), or a check. Whether the bricks need not know of
+ * the open. They must of a program that runs, and of a close beside a lock. */
 gf_boolean_t
 fuse_open_is_granted(fuse_state_t *state)
 {
@@ -368,7 +373,7 @@ fuse_open_is_granted(fuse_state_t *state)
     WITH_NODE(node, state->this, state->loc.inode)
     {
         is_granted = !(state->flags & O_FMODE_EXEC) && !node->opens &&
-                     fuse_has_grant(node);
+                     fuse_has_grant(state, node);
     }
     return is_granted;
 }
@@ -383,7 +388,7 @@ fuse_open_by_grant(fuse_state_t *state)
         return _gf_false;
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        if ((is_granted = fuse_has_grant(node)))
+        if ((is_granted = fuse_has_grant(state, node)) && !state->check.quiet)
             fuse_confirm(state, node);
     }
     if (!is_granted)

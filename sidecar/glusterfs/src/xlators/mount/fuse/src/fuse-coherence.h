@@ -15,6 +15,9 @@
 #include "fuse-claims.h"
 
 #define LEASE_SECONDS 300
+/* A lease begins so long before its request: md-cache may answer with what it
+ * has learned in this time. */
+#define QUIET_TIME (3 * (uint64_t)GF_SEC_IN_NS)
 /* How long a walk may take, with its wait for the lock of a busy folder. */
 #define WALK_TIME (10 * (uint64_t)GF_SEC_IN_NS)
 
@@ -103,6 +106,8 @@ void
 fuse_lease_inherit(fuse_node_t *node, inode_t *inode);
 gf_boolean_t
 fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode);
+gf_boolean_t
+fuse_take_grant(fuse_state_t *state, inode_t *inode);
 void
 fuse_leases_start(xlator_t *this);
 
@@ -203,7 +208,11 @@ fuse_give_up_grant(xlator_t *this, inode_t *inode);
 void
 fuse_pages_dropped(fuse_node_t *node, uint64_t at, uint64_t version);
 gf_boolean_t
+fuse_may_store(xlator_t *this);
+gf_boolean_t
 fuse_settle_open(fuse_state_t *state);
+void
+fuse_settle_ahead(fuse_state_t *state);
 void
 fuse_settle_size(fuse_state_t *state, fuse_resume_fn_t done);
 void
@@ -216,6 +225,16 @@ void
 fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done);
 void
 fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done);
+
+/* fuse-first-reads.c */
+void
+fuse_note_listed(fuse_state_t *state, inode_t *inode);
+gf_boolean_t
+fuse_checks_first(fuse_state_t *state, uint32_t quiet, fuse_resume_fn_t open);
+void
+fuse_lookup_ask_grant(fuse_state_t *state);
+void
+fuse_lookup_granted(fuse_state_t *state, inode_t *inode);
 
 /* fuse-readers.c */
 void
@@ -292,6 +311,8 @@ void
 fuse_unlock_rename(fuse_state_t *state);
 
 /* fuse-turns.c */
+gf_boolean_t
+fuse_has_window(fuse_state_t *state);
 void
 fuse_take_turn(fuse_state_t *state, fuse_resume_fn_t resume);
 void

@@ -22,8 +22,6 @@
 
 #define TICK ((uint64_t)GF_SEC_IN_NS / 4)
 #define GRACE (GF_SEC_IN_NS - TICK)
-/* md-cache may answer with what it has learned in this time. */
-#define QUIET (3 * (uint64_t)GF_SEC_IN_NS)
 /* A lease keeps its inode in memory. Beyond this number, the oldest go. */
 #define ENOUGH_LEASES 32768
 #define MOST_LEASES (ENOUGH_LEASES + 8192)
@@ -74,7 +72,7 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
 {
     fuse_private_t *priv = state->this->private;
     fuse_lease_t *lease = &node->lease;
-    uint64_t since = state->began - min(state->began, QUIET);
+    uint64_t since = state->began - min(state->began, QUIET_TIME);
     uint64_t now = gf_now_ns();
 
     if (!is_watched || !IA_ISREG(inode->ia_type) ||
@@ -96,6 +94,23 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
     lease->since = min(lease->since, since);
     lease->grant_time = now;
     return _gf_true;
+}
+
+/* All copies have answered the request with GF_UNCHANGED. Returns whether the
+ * lease is now a read grant. */
+gf_boolean_t
+fuse_take_grant(fuse_state_t *state, inode_t *inode)
+{
+    gf_boolean_t is_taken = _gf_false;
+
+    WITH_NODE(node, state->this, inode)
+    {
+        is_taken = gf_now_ns() < state->began + SLACK && fuse_lease_holds(node);
+        if (is_taken)
+            node->lease.read_grant_end = state->began - SLACK +
+                                         GF_GRANT_MS * MILLISECOND;
+    }
+    return is_taken;
 }
 
 /* Unlocks the node. The lease must be in no list. */

@@ -92,23 +92,28 @@ fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
     node->stable_time = 0;
 }
 
-/* Whether the kernel can take the contents that came with the check of a file's
- * first open. That spares a READ, and the GETATTR for the access time. With no
- * page and no other descriptor, nothing can hold the kernel up.
- *
- * A kernel before protocol 7.41 (Linux 6.12) may leave foreign memory in the
+/* A kernel before protocol 7.41 (Linux 6.12) may leave foreign memory in the
  * rest of the last page: CVE-2024-44947. */
+gf_boolean_t
+fuse_may_store(xlator_t *this)
+{
+    return ((fuse_private_t *)this->private)->proto_minor >= 41;
+}
+
+/* Whether the kernel can take the contents that came with the check of a file's
+ * first open, or before it. That spares a READ, and the GETATTR for the access
+ * time. With no page and no other descriptor, nothing can hold the kernel up. */
 static gf_boolean_t
 fuse_can_store(fuse_state_t *state, fuse_node_t *node)
 {
-    fuse_private_t *priv = state->this->private;
     fuse_check_t *check = &state->check;
 
-    return priv->proto_minor >= 41 && check->contents && check->contents->len &&
-           check->version && check->contents->len == node->i_size &&
+    return fuse_may_store(state->this) && check->contents &&
+           check->contents->len && check->version &&
+           check->contents->len == node->i_size &&
            node->check_start == check->began && !node->is_attr_unstable &&
-           !node->has_pages && node->opens == 1 && !node->was_changed &&
-           !check->foreign_appends &&
+           !node->has_pages && node->opens == (state->fd != NULL) &&
+           !node->was_changed && !check->foreign_appends &&
            (state->flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY;
 }
 
@@ -145,6 +150,23 @@ fuse_settle_open(fuse_state_t *state)
         }
     }
     return keep;
+}
+
+/* After the check of a file that a program is likely to open. */
+void
+fuse_settle_ahead(fuse_state_t *state)
+{
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (node->has_pages || node->opens || node->was_changed)
+            continue;
+        fuse_settle_attr(state, node);
+        if (!fuse_can_store(state, node))
+            continue;
+        fuse_store(state->this, state->finh->nodeid, state->check.contents);
+        fuse_pages_dropped(node, state->check.began, state->check.version);
+        node->has_pages = node->was_read = node->ahead.is_unread = _gf_true;
+    }
 }
 
 /* Sets the length to give the kernel, if it may know a shorter one. read()

@@ -118,6 +118,17 @@ __fuse_end_turn(fuse_turns_t *turns, fuse_state_t *state)
     turns->ended++;
 }
 
+gf_boolean_t
+fuse_has_window(fuse_state_t *state)
+{
+    gf_boolean_t has = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    has = state->turn.of && state->turn.of->window;
+    pthread_mutex_unlock(&mutex);
+    return has;
+}
+
 /* Calls `resume` when it is the request's turn. */
 void
 fuse_take_turn(fuse_state_t *state, fuse_resume_fn_t resume)

@@ -108,7 +108,7 @@ __server_expire_grants(void)
     }
 }
 
-/* Whether the reply to this open may have GF_UNCHANGED. */
+/* Whether the reply to this open or lookup may have GF_UNCHANGED. */
 gf_boolean_t
 server_grant_read(call_frame_t *frame)
 {
