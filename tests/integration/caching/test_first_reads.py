@@ -119,10 +119,14 @@ def test_no_more_is_fetched_than_the_reads_have_earned(pool, cold, reads, fetche
 @pytest.mark.thorough
 def test_a_program_that_only_stats_gets_few_grants(pool, cold):
     """Each would cost the next writer a recall. A file without one is opened on the bricks."""
-    paths = cold.unlisted()
-    cold.read(paths[:1])
-    cold.reader.each([("stat", path) for path in paths])
-    assert requests(pool, lambda: cold.read(paths)).get("OPEN", 0) >= FILES - 1 - SPARE_GRANTS
+
+    def gets_few():
+        paths = cold.unlisted()
+        cold.read(paths[:1])
+        cold.reader.each([("stat", path) for path in paths])
+        return requests(pool, lambda: cold.read(paths)).get("OPEN", 0) >= FILES - 1 - SPARE_GRANTS
+
+    assert_repeatable("most files have no grant", gets_few)
 
 
 def assert_changes_show(cold, start, paths):

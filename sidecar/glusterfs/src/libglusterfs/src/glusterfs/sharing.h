@@ -152,10 +152,11 @@ gf_scopes_have(const gf_scopes_t *scopes, int scope)
     return scopes->bits[scope / 8] >> scope % 8 & 1;
 }
 
-/* In an open, with milliseconds as the value. The reply has the key if no other
- * client has changed the file in that time, and none appends to it. That is a
- * read grant: for GF_GRANT_MS, other clients' changes of the file wait until
- * this one has heard of them, or has not asked for news in GF_RECALL_MS.
+/* In an open or a lookup by name, with milliseconds as the value. The reply has
+ * the key if no other client has changed the file in that time, and none
+ * appends to it. That is a read grant: for GF_GRANT_MS, other clients' changes
+ * of the file wait until this one has heard of them, or has not asked for news
+ * in GF_RECALL_MS.
  * In a stat: the client knows of no such change. */
 #define GF_UNCHANGED "glusterfs.read-grant"
 #define GF_GRANT_MS 300000

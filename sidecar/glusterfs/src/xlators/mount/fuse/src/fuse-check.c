@@ -363,8 +363,8 @@ fuse_has_grant(fuse_state_t *state, fuse_node_t *node)
                 : fuse_needs_no_check(node));
 }
 
-/* After fuse_open_skips_check(), or a check. Whether the bricks need not know of
- * the open. They must of a program that runs, and of a close beside a lock. */
+/* After fuse_open_skips_check(), or a check. Whether the open may be lazy. The
+ * bricks must know of a program that runs, and of a close beside a lock. */
 gf_boolean_t
 fuse_open_is_granted(fuse_state_t *state)
 {

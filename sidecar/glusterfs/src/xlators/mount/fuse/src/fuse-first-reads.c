@@ -11,7 +11,7 @@
  *
  * That lookup brings the contents and a read grant, so the bricks get neither
  * an open nor a release. While a program reads the files of a listed folder,
- * the others are looked up ahead, side by side, and go into the page cache. From
+ * the others are checked ahead, side by side, and go into the page cache. From
  * then on they are like any file that was read and closed. */
 
 #include <glusterfs/turns.h>

@@ -102,7 +102,7 @@ fuse_may_store(xlator_t *this)
 
 /* Whether the kernel can take the contents that came with the check of a file's
  * first open, or before it. That spares a READ, and the GETATTR for the access
- * time. With no page and no other descriptor, nothing can hold the kernel up. */
+ * time. With no page and no other descriptor, nothing can hold it up. */
 static gf_boolean_t
 fuse_can_store(fuse_state_t *state, fuse_node_t *node)
 {
