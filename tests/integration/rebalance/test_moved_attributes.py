@@ -15,6 +15,7 @@ from dataclasses import replace
 
 import pytest
 from gluster_sidecar.contract.claims import DATA, FOLDER, directory
+from gluster_sidecar.contract.volume_options import PROFILES
 from gluster_sidecar.csi.claims import meter
 
 from tests.integration.bare import remount, slow_disk
@@ -221,6 +222,44 @@ def test_no_answer_shows_the_mode_that_marks_a_move(pool, name, refresh):
     for node in SOURCE:
         (folder.on(node) / "twin").chmod(0o644)
     assert mode & 0o7777 == 0o644
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda file: os.pwrite(file, b"D", 0),
+        lambda file: os.ftruncate(file, 2),
+        lambda file: os.posix_fallocate(file, 0, 10),
+        os.fsync,
+    ],
+    ids=["write", "truncate", "fallocate", "fsync"],
+)
+def test_a_change_that_meets_the_end_of_an_undone_move_shows_the_own_mode(pool, name, change):
+    """Its reply has the mode of a moving file, and the client then finds no attribute that names a copy."""
+    folder = misplaced(pool, name, "echo data > $F && chmod 644 $F")
+    with (with_acls(pool, CLIENT) / name / folder.file).open("r+b", buffering=0) as file:
+        for node in SOURCE:
+            (folder.on(node) / folder.file).chmod(0o3644)
+        change(file.fileno())
+        os.close(os.dup(file.fileno()))  # sends the write
+        mode = os.fstat(file.fileno()).st_mode
+    for node in SOURCE:
+        (folder.on(node) / folder.file).chmod(0o644)
+    assert mode & 0o7777 == 0o644
+
+
+def test_no_upcall_shows_the_mode_that_marks_a_move(tmp_path):
+    with two_sets(tmp_path, PROFILES["small-files"]) as pool:
+        folder = misplaced(pool, "told", "echo data > $F && chmod 644 $F")
+        reader, writer = (pool.files(node) / "m/told" / folder.file for node in (CLIENT, MOVER))
+        with writer.open("r+b", buffering=0) as file:
+            for node in SOURCE:
+                (folder.on(node) / folder.file).chmod(0o3644)
+            for length in (3, 2, 1):
+                reader.stat()
+                file.truncate(length)
+                wait_for("it has heard", lambda new=length: reader.stat().st_size == new)
+                assert reader.stat().st_mode & 0o7777 == 0o644
 
 
 @pytest.mark.parametrize("create", ["truncate -s 1M $F", "mkfifo $F"], ids=["file", "fifo"])
