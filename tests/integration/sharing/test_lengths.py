@@ -52,6 +52,23 @@ def test_sendfile_finds_a_shorter_end_despite_an_event_during_its_read(tmp_path,
             assert copy.count("x") == len(copy) >= 70_000
 
 
+@pytest.mark.parametrize("offset", [0, 6000], ids=["overwritten", "extended"])
+def test_an_open_follows_a_new_mode_although_the_pages_are_stale_too(tmp_path, offset):
+    """The kernel asks once for the mode, and ignores the answer if the client drops pages meanwhile."""
+    with shared_volume(tmp_path, "1x3") as pool, applications(pool) as start:
+        writer, reader, user = start(0), start(1), start(1)
+        user.become(7, 7)
+        for name in "abcdefgh":
+            fd = writer.call("open", name, os.O_RDWR | os.O_CREAT | os.O_SYNC, 0o444)
+            writer.pwrite(fd, "x" * 6000, 0)
+            source = reader.call("open", name, os.O_RDONLY)
+            assert len(reader.copy_in_kernel(source, "/tmp/copy", "sendfile")) == 6000
+            writer.pwrite(fd, "y" * 1000, offset)
+            writer.call("fchmod", fd, 0o666)
+            writer.call("close", fd)
+            user.call("open", name, os.O_WRONLY)
+
+
 def test_sendfile_reads_a_file_that_was_shortened_before_its_open(tmp_path):
     """The open gives the kernel the length, and with it a page for which there is only one READ."""
     uncached = {"performance.stat-prefetch": "off"}

@@ -192,6 +192,27 @@ fuse_caller_only_looks(fuse_state_t *state)
     return _gf_false;
 }
 
+/* Whether the call is known to judge permissions by a path, and to begin again
+ * after ESTALE. */
+gf_boolean_t
+fuse_caller_asks_for_access(fuse_state_t *state)
+{
+    switch (fuse_call_of(state).number) {
+#ifdef SYS_open
+        case SYS_access:
+        case SYS_creat:
+        case SYS_open:
+#endif
+        case SYS_faccessat:
+        case SYS_faccessat2:
+        case SYS_openat:
+        case SYS_openat2:
+        case SYS_truncate:
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
 /* Returns the address of a rename's old path in the caller, or 0. */
 static unsigned long
 fuse_renamed_path(fuse_call_t call)

@@ -165,6 +165,8 @@ fuse_walks_must_ask(fuse_state_t *state, uint64_t folder);
 double
 fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 gf_boolean_t
+fuse_permissions_are_new(fuse_node_t *node, struct iatt *attr);
+gf_boolean_t
 fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr);
 gf_boolean_t
 fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode);

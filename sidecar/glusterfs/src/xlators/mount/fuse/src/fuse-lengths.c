@@ -34,7 +34,8 @@ fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
 }
 
 /* Whether only a check may give the kernel this length. A shorter one may be
- * that of an overtaken answer, and `tail -f` would start again. */
+ * that of an overtaken answer, and `tail -f` would start again. New permissions
+ * need one too, or the readers' next check could overtake them. */
 gf_boolean_t
 fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
 {
@@ -44,6 +45,7 @@ fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
         WITH_NODE(node, state->this, fuse_kernel_inode(state))
         {
             needs = fuse_node_exposes_zeros(node, attr) ||
+                    fuse_permissions_are_new(node, attr) ||
                     (node->opens && attr->ia_size < fuse_due_length(node));
         }
     }

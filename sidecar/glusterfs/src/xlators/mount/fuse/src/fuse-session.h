@@ -232,6 +232,8 @@ fuse_is_runnable(uint32_t thread);
 gf_boolean_t
 fuse_caller_only_looks(fuse_state_t *state);
 gf_boolean_t
+fuse_caller_asks_for_access(fuse_state_t *state);
+gf_boolean_t
 fuse_caller_renames(fuse_state_t *state);
 gf_boolean_t
 fuse_caller_renames_other(fuse_state_t *state, const char *name);

@@ -283,11 +283,10 @@ fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
     fuse_settle_pages(state, stale, done);
 }
 
-/* After the check of a GETATTR. The kernel drops the pages itself if the size
- * has changed. If we do, it ignores the answer, and needs the length
- * from us. */
-void
-fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
+/* The kernel drops the pages itself if the size has changed. If we do, it
+ * ignores the answer, and needs the length from us. */
+static void
+fuse_settle_answer(fuse_state_t *state, fuse_resume_fn_t done)
 {
     fuse_check_t *check = &state->check;
     gf_boolean_t stale = _gf_false;
@@ -306,6 +305,40 @@ fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
             state->began = node->check_end;
     }
     fuse_settle_pages(state, stale, done);
+}
+
+static void
+fuse_ask_for_second_try(fuse_state_t *state)
+{
+    send_fuse_err(state->this, state->finh, ESTALE);
+    free_fuse_state(state);
+}
+
+/* The kernel asks only once before it refuses a call, and judges by the old
+ * permissions if it ignores the answer. A second try finds nothing to drop. */
+static void
+fuse_settle_permissions(fuse_state_t *state)
+{
+    fuse_settle_answer(state, fuse_caller_asks_for_access(state)
+                                  ? fuse_ask_for_second_try
+                                  : state->check.done);
+}
+
+/* After the check of a GETATTR. It may answer by itself instead of `done`. */
+void
+fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    gf_boolean_t are_new = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        are_new = fuse_permissions_are_new(node, &state->check.attr);
+    }
+    state->check.done = done;
+    if (are_new && !state->resolve.fd && !fuse_is_retry(state))
+        fuse_in_thread(state, fuse_settle_permissions);
+    else
+        fuse_settle_answer(state, done);
 }
 
 /* After a direct append. With readers, the file grows as in fuse-lengths.c. */
