@@ -6,12 +6,13 @@ The tests fail without patches/dht-whole-listings.patch.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+import re
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.integration.bare import await_bricks
+from tests.integration.bare import await_bricks, bricks_away, remount
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.rebalance.moves import REBALANCE, has_ended, run_to_end
@@ -35,6 +36,30 @@ def read_all_of(entries: Iterator[os.DirEntry[str]], wanted: set[str]) -> set[st
     while not wanted <= listed:
         listed.add(next(entries).name)
     return listed
+
+
+def reads_of_first_set(pool: Pool, work: Callable[[], object]) -> int:
+    def total() -> int:
+        bricks = pool.gluster(1, "volume", "profile", "data", "info", "cumulative").split("Brick: ")
+        counts = "".join(brick for brick in bricks if ":/data/a\n" in brick)
+        return sum(map(int, re.findall(r" (\d+) +READDIRP$", counts, re.MULTILINE)))
+
+    before = total()
+    work()
+    return total() - before
+
+
+def reads_of_a_pass(pool: Pool) -> int:
+    pool.gluster(1, "volume", "profile", "data", "start")
+    return reads_of_first_set(pool, lambda: os.listdir(many(pool)))
+
+
+def reads_until_failure(pool: Pool, client: int) -> int:
+    def fails() -> None:
+        with pytest.raises(OSError, match="not connected"):
+            os.listdir(pool.files(client) / "m/many")
+
+    return reads_of_first_set(pool, fails)
 
 
 def test_a_listing_has_what_moves_to_a_set_that_it_has_passed(tmp_path: Path) -> None:
@@ -80,14 +105,26 @@ def test_a_subfolder_is_listed_although_the_set_of_its_name_lacks_it(tmp_path: P
 
 
 @pytest.mark.thorough
-def test_a_client_that_never_learns_of_a_new_set_fails_its_listing(tmp_path: Path) -> None:
+def test_a_client_that_never_learns_of_a_new_set_fails_after_one_wait(tmp_path: Path) -> None:
     with volume(tmp_path, "a") as pool:
         pool.shell(1, "gluster system:: getspec data > /old.vol; mkdir /m && glusterfs -f /old.vol /m")
         await_bricks(pool, 1, 2)
         grow(pool)
         run_to_end(pool, REBALANCE, "force")
-        with pytest.raises(OSError, match="not connected"):
-            os.listdir(pool.files(1) / "m/many")
+        one_pass = reads_of_a_pass(pool)
+        assert 0 < reads_until_failure(pool, 1) <= one_pass
+
+
+@pytest.mark.thorough
+def test_a_listing_does_not_wait_again_and_again_for_a_leaving_set_that_is_down(tmp_path: Path) -> None:
+    """It begins once more, because only the copy that it was reading might be gone."""
+    with volume(tmp_path, "ab") as pool:
+        pool.gluster(1, *REMOVAL, "start")
+        wait_for("the files have moved", lambda: has_ended(pool, REMOVAL))
+        remount(pool, CLIENT, bricks=4)
+        one_pass = reads_of_a_pass(pool)
+        with bricks_away(pool, CLIENT, NODES, "b"):
+            assert 0 < reads_until_failure(pool, CLIENT) <= 2 * one_pass
 
 
 @pytest.mark.thorough

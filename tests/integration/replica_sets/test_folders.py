@@ -11,7 +11,7 @@ import re
 import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 
 import pytest
 
@@ -28,6 +28,7 @@ PARENTS = "p0 p1 p2 p3 p4"
 FOLDERS = " ".join(f"p{number % 5}/d{number}" for number in range(60))
 """A folder's layout across the sets is random, and the bug hit one folder in four."""
 OWNED = ["750 1000:1000"] * 60
+FILES = sorted(str(number) for number in range(20))
 REMOVAL = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/b" for node in NODES))
 
 
@@ -78,30 +79,45 @@ def test_the_fsync_of_a_folder_needs_every_set(pool: Pool) -> None:
         os.fsync(folder)
 
 
-@pytest.mark.parametrize("first", ["old", "new"])
-def test_a_folder_whose_rename_was_cut_off_has_all_its_files(pool: Pool, first: str) -> None:
-    """A client that dies during the rename has renamed the folder on one set only. Without the patch, each
-    name showed some of the files, and none after a second lookup."""
-    files = " ".join(str(number) for number in range(20))
-    pool.shell(CLIENT, f"mkdir -p /m/{first}/old && cd /m/{first}/old && touch {files}")
+@contextmanager
+def half_renamed(pool: Pool, parent: str, on: int) -> Iterator[str]:
+    """Renames `old` to `new` on that set only, as a client that dies does. Yields their parent in a mount
+    that has nothing cached."""
+    pool.shell(CLIENT, f"mkdir -p /m/{parent}/old && cd /m/{parent}/old && touch {' '.join(FILES)}")
     volume = pool.gluster(1, "system::", "getspec", "data")
     # Without the other set: the client would take that one's connections for its own, and start too early.
-    one_set = "".join(re.findall(r"(?ms)^volume data-(?:client-[23]|replicate-1)$.*?^end-volume\n", volume))
-    (pool.files(CLIENT) / "etc/one-set.vol").write_text(one_set)
+    parts = rf"(?ms)^volume data-(?:client-[{2 * on}{2 * on + 1}]|replicate-{on})$.*?^end-volume\n"
+    (pool.files(CLIENT) / "etc/one-set.vol").write_text("".join(re.findall(parts, volume)))
     # Use fresh mount points: when an unmounted client exits, it unmounts whatever is there by then.
-    one, whole = f"/one-{first}", f"/whole-{first}"
-    rename = f"mv {one}/{first}/old {one}/{first}/new"
+    one, whole = f"/one-{parent}", f"/whole-{parent}"
+    rename = f"mv {one}/{parent}/old {one}/{parent}/new"
     pool.shell(
         CLIENT, f"mkdir {one} {whole} && glusterfs -f /etc/one-set.vol {one} && {rename} && umount {one}"
     )
     pool.shell(CLIENT, f"mount -t glusterfs {host(1)}:/data {whole}")
     try:
-        assert sorted(pool.shell(CLIENT, f"ls {whole}/{first}/{first}").split()) == sorted(files.split())
-        looked = f"cd {whole}/{first} && for name in old new; do ls $name/0 || true; done"
-        assert pool.shell(CLIENT, looked) == f"{first}/0\n"
-        assert pool.shell(CLIENT, f"ls {whole}/{first}") == f"{first}\n"
+        yield f"{whole}/{parent}"
     finally:
         pool.shell(CLIENT, f"umount {whole}")
+
+
+@pytest.mark.parametrize("first", ["old", "new"])
+def test_a_folder_whose_rename_was_cut_off_has_all_its_files(pool: Pool, first: str) -> None:
+    """Without the patch, each name showed some of the files, and none after a second lookup."""
+    with half_renamed(pool, first, on=1) as parent:
+        assert sorted(pool.shell(CLIENT, f"ls {parent}/{first}").split()) == FILES
+        looked = f"cd {parent} && for name in old new; do ls $name/0 || true; done"
+        assert pool.shell(CLIENT, looked) == f"{first}/0\n"
+        assert pool.shell(CLIENT, f"ls {parent}") == f"{first}\n"
+
+
+@pytest.mark.parametrize("on", [0, 1])
+def test_a_folder_whose_rename_was_cut_off_is_listed_under_the_name_that_stays(pool: Pool, on: int) -> None:
+    """Fails without dht-whole-listings.patch."""
+    with half_renamed(pool, f"listed-{on}", on) as parent:
+        [name] = os.listdir(folder := pool.files(CLIENT) / parent[1:])
+        assert not (folder / {"old": "new", "new": "old"}[name]).exists()
+        assert sorted(os.listdir(folder / name)) == FILES
 
 
 @pytest.fixture(scope="module")

@@ -35,12 +35,14 @@ typedef struct {
     char *text;
     struct list_head missed;
     xlator_t *set; /* of a subfolder: the one from which it is listed */
+    uuid_t gfid;   /* and what it is there */
 } name_t;
 
 struct dht_pass {
     pthread_mutex_t mutex;
     uint64_t began;
     void *names;             /* a tree of the subfolders and the departures */
+    void *folders;           /* those subfolders, by GFID */
     struct list_head missed; /* the departures that were not listed since */
     gf_dirent_t tail;
     off_t tail_length;
@@ -53,6 +55,17 @@ static int
 dht_compare_names(const void *one, const void *other)
 {
     return strcmp(((name_t *)one)->text, ((name_t *)other)->text);
+}
+
+static int
+dht_compare_folders(const void *one, const void *other)
+{
+    return gf_uuid_compare(((name_t *)one)->gfid, ((name_t *)other)->gfid);
+}
+
+static void
+dht_keep_name(void *name)
+{
 }
 
 static name_t *
@@ -83,8 +96,9 @@ static void
 dht_pass_begin(dht_pass_t *pass)
 {
     pthread_mutex_lock(&pass->mutex);
+    tdestroy(pass->folders, dht_keep_name);
     tdestroy(pass->names, free);
-    pass->names = NULL;
+    pass->names = pass->folders = NULL;
     INIT_LIST_HEAD(&pass->missed);
     gf_dirent_free(&pass->tail);
     pass->tail_length = 0;
@@ -110,6 +124,7 @@ dht_pass_free(dht_pass_t *pass)
 {
     if (!pass)
         return;
+    tdestroy(pass->folders, dht_keep_name);
     tdestroy(pass->names, free);
     gf_dirent_free(&pass->tail);
     pthread_mutex_destroy(&pass->mutex);
@@ -126,18 +141,29 @@ dht_pass_age(dht_pass_t *pass)
 /* -- the replies of the sets */
 
 /* A subfolder is listed from the first set that has it. The layout cannot
- * decide: it may change during the pass, or name a set that lacks it so far. */
+ * decide: it may change during the pass, or name a set that lacks it so far.
+ *
+ * If a client dies in a rename, the folder has another name on a later set. The
+ * tail then looks the listed name up, which gives it that name on all sets. */
 gf_boolean_t
-dht_pass_lists_folder(dht_pass_t *pass, xlator_t *set, char *text)
+dht_pass_lists_folder(dht_pass_t *pass, xlator_t *set, gf_dirent_t *entry)
 {
     gf_boolean_t is_first = _gf_true;
+    name_t **listed = NULL;
     name_t *name = NULL;
 
     pthread_mutex_lock(&pass->mutex);
-    if ((name = __dht_pass_name(pass, text))) {
-        name->set = name->set ?: set;
-        is_first = name->set == set;
+    if ((name = __dht_pass_name(pass, entry->d_name)) && !name->set) {
+        name->set = set;
+        gf_uuid_copy(name->gfid, entry->d_stat.ia_gfid);
+        if (!gf_uuid_is_null(name->gfid) && !inode_dir_or_parentdir(entry))
+            listed = tsearch(name, &pass->folders, dht_compare_folders);
     }
+    if (listed && (*listed)->set != set) {
+        name->set = (*listed)->set;
+        list_move_tail(&(*listed)->missed, &pass->missed);
+    }
+    is_first = !name || name->set == set;
     pthread_mutex_unlock(&pass->mutex);
     return is_first;
 }
@@ -213,7 +239,11 @@ dht_await_graph(void *data)
         latest = this->ctx->active;
     } while ((latest == this->graph || !latest->used) &&
              gf_moves_now_ms() < deadline);
-    return latest == this->graph ? request->args_cbk.op_errno : ESTALE;
+    if (latest != this->graph)
+        return ESTALE;
+    /* Without the new set, another pass would only end here again. */
+    return pass->graph_wait_ms == JOIN_MS ? ETIMEDOUT
+                                          : request->args_cbk.op_errno;
 }
 
 /* A set that lacked the folder at the open may have got files before

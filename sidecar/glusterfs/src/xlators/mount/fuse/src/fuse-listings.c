@@ -26,6 +26,7 @@ typedef struct fuse_listing {
     size_t buckets;
     xlator_t *top; /* of the position */
     off_t position;
+    off_t failed_position; /* where the pass before this one lost its set */
     gf_boolean_t is_complete;
     fop_readdir_cbk_t reply;
     fuse_budget_t *budget; /* or NULL */
@@ -269,6 +270,21 @@ fuse_readdir_reopened(int ret, call_frame_t *frame, void *state)
     return 0;
 }
 
+/* A new pass helps against a lost copy, but not against a set that is down. */
+static gf_boolean_t
+fuse_listing_restarts(fuse_state_t *state, fuse_listing_t *listing, int error)
+{
+    off_t position = listing->position;
+
+    if (error != ESTALE && error != ENOTCONN && error != EBADFD)
+        return _gf_false;
+    if (state->tries && (!position || (error == ENOTCONN &&
+                                       position == listing->failed_position)))
+        return _gf_false;
+    listing->failed_position = error == ENOTCONN ? position : 0;
+    return state->tries++ < MOST_RESTARTS;
+}
+
 static int
 fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
               int32_t op_errno, gf_dirent_t *entries, dict_t *xdata)
@@ -289,9 +305,9 @@ fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
     if (!error) {
         listing->is_complete = list_empty(&entries->list);
         error = fuse_readdir_store(state, listing, entries);
-    } else if ((error == ESTALE || error == ENOTCONN || error == EBADFD) &&
-               (listing->position || !state->tries) &&
-               state->tries++ < MOST_RESTARTS) {
+    } else if (error == ETIMEDOUT) {
+        error = ENOTCONN; /* DHT has waited for a graph in vain */
+    } else if (fuse_listing_restarts(state, listing, error)) {
         listing->position = error = 0;
         is_seeking = _gf_true;
     }
