@@ -1,6 +1,6 @@
 """A rename across replica sets takes effect completely or not at all, wherever it is interrupted.
 
-The tests fail without patches/rename-across-sets.patch.
+The tests fail without patches/rename-across-sets.patch, the last two without dht-reused-names.patch.
 """
 
 from __future__ import annotations
@@ -85,8 +85,7 @@ class Rename:
 
     def assert_files(self, expected: dict[str, str]) -> None:
         """Checks what a client lists and reads, and that the bricks have no other data and no marks."""
-        self.folder.run(CLIENT, f"{AS_USER} ls")  # may still list a file that it has passed before the mark
-        assert self.folder.run(CLIENT, "ls").split() == sorted(expected)
+        assert self.folder.run(CLIENT, f"{AS_USER} ls").split() == sorted(expected)
         assert {name: self.folder.run(CLIENT, f"cat {name}").strip() for name in expected} == expected
         files = data_files(self.folder)
         assert sorted(file.name for file in files) == sorted(2 * list(expected))
@@ -181,3 +180,59 @@ def test_a_replaced_name_survives_a_power_cut_once(
     rename.folder.run(RENAMER, rename.script)
     cut_one_set(pool, cut)
     rename.assert_files({rename.to: "new"})
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("target", "script"),
+    [
+        ("taken", "rm $TO && mv $F $TO"),
+        ("taken", "rm $TO && ln $F $TO"),
+        ("taken", "mv $TO $AWAY && mv $F $TO"),
+        ("misplaced", "rm $TO && echo new > $TO"),
+        ("misplaced", "mv $TO $AWAY && echo new > $TO"),
+        ("misplaced", "rm $F && mv $TO $F && echo new > $TO"),
+    ],
+    ids=["rm-mv", "rm-ln", "mv-mv", "rm-create", "mv-create", "mv-across-create"],
+)
+def test_a_power_cut_gives_no_name_back_that_a_file_on_another_set_has_taken(
+    pool: Pool, name: str, target: str, script: str
+) -> None:
+    rename = prepared(pool, name, target)
+    folder = rename.folder
+    for number in count():
+        folder.run(RENAMER, f"touch away-{number}")
+        is_there = (folder.on(THERE[0]) / (away := f"away-{number}")).exists()
+        folder.run(RENAMER, f"rm {away} && sync .")
+        if is_there:
+            break
+    for node in THERE:
+        pool.stop_syncs(node)
+    folder.run(RENAMER, f"TO={rename.to} AWAY={away} && {script}")
+    cut_one_set(pool, THERE)
+    assert [file.read_text() for file in data_files(folder) if file.name == rename.to] == ["new\n"] * 2
+    assert folder.run(CLIENT, f"ls -l > /dev/null && cat {rename.to}") == "new\n"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("old", "script"),
+    [
+        ("touch $F", "rm $F && mv new $F"),
+        ("mkdir $F", "mv $F former && mv new $F"),
+        ("mkdir $F", "rmdir $F && mkdir $F"),
+        ("mkdir $F", "mv -T new $F"),
+    ],
+    ids=["rm-mv", "mv-mv", "rmdir-mkdir", "mv-over"],
+)
+def test_a_power_cut_gives_no_name_back_that_a_folder_has_taken(
+    pool: Pool, name: str, old: str, script: str
+) -> None:
+    rename = prepared(pool, name, "taken")
+    folder = replace(rename.folder, file=rename.to)
+    folder.run(RENAMER, f"rm $F && {old} && mkdir new")
+    for node in THERE:
+        pool.stop_syncs(node)
+    folder.run(RENAMER, script)
+    cut_one_set(pool, THERE)
+    assert len({os.getxattr(folder.on(node) / folder.file, "trusted.gfid") for node in NODES}) == 1

@@ -30,6 +30,12 @@
 /* In an unlink: the name departs, because a file on another set has got it. */
 #define GF_NAME_DEPARTS "glusterfs.name-departs"
 
+/* -- names that a file on another set may take */
+
+/* In an unlink or a rename: the old name belongs on another set, where the next
+ * file would get it. So its removal must be on the disk before the reply. */
+#define GF_SYNC_REMOVAL "glusterfs.sync-removal"
+
 /* -- modes */
 
 /* In ia_attributes. Sticky and setgid together mark a file as moving; these
