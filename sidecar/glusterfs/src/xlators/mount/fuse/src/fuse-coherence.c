@@ -311,23 +311,6 @@ fuse_digest(struct iatt *attr)
     return digest | 1;
 }
 
-static uint64_t
-fuse_permissions(struct iatt *attr)
-{
-    return fuse_digest(&(struct iatt){.ia_uid = attr->ia_uid,
-                                      .ia_gid = attr->ia_gid,
-                                      .ia_prot = attr->ia_prot});
-}
-
-/* Whether the kernel may lack them, and a drop for the locked node's readers
- * could make it ignore the answer that brings them. */
-gf_boolean_t
-fuse_permissions_are_new(fuse_node_t *node, struct iatt *attr)
-{
-    return node->readers && node->permissions &&
-           node->permissions != fuse_permissions(attr);
-}
-
 /* A number that changes with each change of the file, or 1 if that is not sure.
  * Times in the attributes come from the clients, and only advance. */
 uint64_t
@@ -416,8 +399,11 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             fuse_length_told(state, node, attr->ia_size);
         node->has_shrunk = _gf_false;
         node->mode = attr->ia_prot;
-        if (!only_reads || state->began > node->touch_time)
-            node->permissions = fuse_permissions(attr);
+        if (!only_reads || state->began > node->touch_time) {
+            node->taken.mode = st_mode_from_ia(attr->ia_prot, IA_IFREG);
+            node->taken.uid = attr->ia_uid;
+            node->taken.gid = attr->ia_gid;
+        }
         node->setattr_time = opcode == FUSE_SETATTR ? now : node->setattr_time;
         if (truncates)
             node->truncate_time = now;

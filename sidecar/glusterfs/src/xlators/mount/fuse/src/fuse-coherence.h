@@ -110,6 +110,8 @@ fuse_leases_start(xlator_t *this);
 gf_boolean_t
 fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr);
 gf_boolean_t
+fuse_permissions_are_new(fuse_node_t *node, struct iatt *attr);
+gf_boolean_t
 fuse_length_needs_check(fuse_state_t *state, struct iatt *attr);
 gf_boolean_t
 fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr);
@@ -164,8 +166,6 @@ gf_boolean_t
 fuse_walks_must_ask(fuse_state_t *state, uint64_t folder);
 double
 fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
-gf_boolean_t
-fuse_permissions_are_new(fuse_node_t *node, struct iatt *attr);
 gf_boolean_t
 fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr);
 gf_boolean_t

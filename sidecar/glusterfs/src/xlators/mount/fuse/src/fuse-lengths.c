@@ -33,6 +33,16 @@ fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
     return node->readers && attr->ia_size > fuse_least_length(node);
 }
 
+/* Whether the kernel may lack them, and a drop for the file's readers could
+ * make it ignore the answer that brings them. */
+gf_boolean_t
+fuse_permissions_are_new(fuse_node_t *node, struct iatt *attr)
+{
+    return node->readers && node->taken.mode &&
+           (node->taken.mode != st_mode_from_ia(attr->ia_prot, IA_IFREG) ||
+            node->taken.uid != attr->ia_uid || node->taken.gid != attr->ia_gid);
+}
+
 /* Whether only a check may give the kernel this length. A shorter one may be
  * that of an overtaken answer, and `tail -f` would start again. New permissions
  * need one too, or the readers' next check could overtake them. */

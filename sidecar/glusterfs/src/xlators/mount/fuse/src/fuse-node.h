@@ -92,9 +92,14 @@ typedef struct fuse_node {
     gf_boolean_t is_attr_unstable; /* they have changed, so none are cached */
     uint64_t stable_time;          /* when that ends */
     ia_prot_t mode;                /* as last told or checked */
-    uint64_t permissions;          /* a digest of those it has surely taken */
     uint64_t setattr_time;         /* of this machine's last SETATTR */
     uint64_t truncate_time;        /* of its last truncation */
+    /* From the last answer that nothing had overtaken. */
+    struct {
+        mode_t mode; /* 0 if there was none */
+        uid_t uid;
+        gid_t gid;
+    } taken;
 
     /* -- The kernel's size: fuse-lengths.c and fuse-settle.c */
     uint64_t i_size;
