@@ -399,6 +399,11 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             fuse_length_told(state, node, attr->ia_size);
         node->has_shrunk = _gf_false;
         node->mode = attr->ia_prot;
+        if (!only_reads || state->began > node->touch_time) {
+            node->taken.mode = st_mode_from_ia(attr->ia_prot, IA_IFREG);
+            node->taken.uid = attr->ia_uid;
+            node->taken.gid = attr->ia_gid;
+        }
         node->setattr_time = opcode == FUSE_SETATTR ? now : node->setattr_time;
         if (truncates)
             node->truncate_time = now;

@@ -115,6 +115,8 @@ fuse_leases_start(xlator_t *this);
 gf_boolean_t
 fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr);
 gf_boolean_t
+fuse_permissions_are_new(fuse_node_t *node, struct iatt *attr);
+gf_boolean_t
 fuse_length_needs_check(fuse_state_t *state, struct iatt *attr);
 gf_boolean_t
 fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr);
