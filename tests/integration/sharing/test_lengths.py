@@ -69,6 +69,19 @@ def test_an_open_follows_a_new_mode_although_the_pages_are_stale_too(tmp_path, o
             user.call("open", name, os.O_WRONLY)
 
 
+def test_a_mounted_file_opens_although_it_has_a_new_mode_and_a_new_name(tmp_path):
+    """Either takes the kernel's only second try."""
+    with shared_volume(tmp_path, "1x3") as pool, applications(pool) as start:
+        writer, reader, user = start(0), start(1), start(1)
+        user.become(7, 7)
+        for name in "abcdefgh":
+            writer.write(name, "text")
+            reader.pread(reader.call("open", name, os.O_RDONLY))
+            pool.shell(CLIENTS[1], f"touch /tmp/{name}; mount --bind /m/{start.name}/{name} /tmp/{name}")
+            writer.each([("call", "chmod", name, 0o666), ("call", "rename", name, f"{name}.1")])
+            user.call("open", f"/tmp/{name}", os.O_WRONLY)
+
+
 def test_sendfile_reads_a_file_that_was_shortened_before_its_open(tmp_path):
     """The open gives the kernel the length, and with it a page for which there is only one READ."""
     uncached = {"performance.stat-prefetch": "off"}

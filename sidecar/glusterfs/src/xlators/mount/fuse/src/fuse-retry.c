@@ -122,7 +122,11 @@ fuse_expect_retry(xlator_t *this, fuse_in_header_t *finh)
         list_add(&retry->list, &retries);
     if (retry) {
         retry->thread = finh->pid;
-        retry->refused = finh->opcode == FUSE_OPEN ? finh->nodeid : 0;
+        /* A mounted file is reached without a lookup that could pin it. */
+        retry->refused = finh->opcode == FUSE_OPEN ||
+                                 finh->opcode == FUSE_GETATTR
+                             ? finh->nodeid
+                             : 0;
         retry->lookups = 0;
         __fuse_retry_extend(retry);
         __fuse_retries_expire_later(this);
