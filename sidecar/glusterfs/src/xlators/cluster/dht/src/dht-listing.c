@@ -29,7 +29,7 @@
 #define TRANSIT_MS 2000
 /* How long a listing waits for the graph that adds or removes a set. */
 #define JOIN_MS 30000
-#define LEAVE_MS 5000
+#define LEAVE_MS 15000
 
 typedef struct {
     char *text;
