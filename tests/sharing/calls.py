@@ -79,6 +79,12 @@ def rename2(old, new, flags=1):
         raise OSError(ctypes.get_errno(), f"{old} to {new}")
 
 
+def forget_unused_files(point):
+    """A remount makes the kernel drop them, as a lack of memory would."""
+    remount = 32
+    assert ctypes.CDLL(None).mount(None, point.encode(), None, remount, None) == 0
+
+
 def cached_pages(fd):
     """Counts the pages of a file that the kernel has, by mincore(2)."""
     with mmap.mmap(fd, 0, access=mmap.ACCESS_COPY) as mapped:

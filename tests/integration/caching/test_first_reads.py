@@ -8,7 +8,18 @@ import pytest
 from tests.integration.bare import await_bricks, heal
 from tests.integration.caching.quiet_files import NAMES, STORES_PAGES, grant, pool
 from tests.integration.commands import wait_for
-from tests.integration.sharing.pools import CLIENT, CLIENTS, cut_off, option, requests, start
+from tests.integration.machines import address
+from tests.integration.sharing.pools import (
+    CLIENT,
+    CLIENTS,
+    applications,
+    await_volfile,
+    counting_volume,
+    cut_off,
+    option,
+    requests,
+    start,
+)
 from tests.sharing.promises import FUTURE
 from tests.tries import TRIES, assert_repeatable, new_names
 
@@ -213,3 +224,49 @@ def test_no_first_read_gets_a_copy_that_has_missed_a_write(pool, cold):
         cold.read(cold.listed(after), "new")
     await_bricks(pool, A, len(NODES))
     heal(pool, *NODES)
+
+
+@pytest.mark.thorough
+def test_no_lookup_gets_a_grant_beside_another_machines_writer_without_quick_read(pool, cold):
+    with option(pool, "performance.quick-read", "off"):
+        for client in CLIENTS:
+            await_volfile(pool, client, "performance/quick-read", there=False)
+        [folder] = cold.write(1)
+        first, *paths = (f"{folder}/{number}" for number in range(SPARE_GRANTS))
+        writing = [cold.writer.call("open", path, os.O_WRONLY) for path in paths]
+        cold.await_quiet()
+        cold.read([first])
+        for path, fd in zip(paths, writing, strict=True):
+            reading = cold.reader.call("open", path, os.O_RDONLY)
+            assert cold.reader.pread(reading) == "old"
+            cold.writer.pwrite(fd, "new")
+            cold.writer.call("fsync", fd)
+            assert cold.reader.pread(reading) == "new"
+
+
+@fetches_ahead
+@pytest.mark.thorough
+def test_a_late_fetch_stores_nothing_in_the_file_that_has_taken_its_node_id(tmp_path):
+    """The second replica set answers late. Meanwhile the kernel forgets its files, and finds others."""
+    table = "add table ip t; add chain ip t out { type filter hook output priority 0; }"
+    drop = f"nft '{table}; add rule ip t out ip daddr {address(3)} drop'"
+    delay = f"{drop}; (sleep 0.4; nft delete table ip t) >/dev/null &"
+    with counting_volume(tmp_path, "2x2") as pool, applications(pool) as start:
+        cold = Cold(pool, start)
+        first_set = pool.files(1) / "data/brick" / start.name
+        folders = cold.write(3)
+        for folder in folders:
+            cold.writer.call("mkdir", f"{folder}-others")
+            cold.writer.each([("write", f"{folder}-others/{number}", "own") for number in range(3 * FILES)])
+        cold.await_quiet()
+        for folder in folders:
+            near, others = (os.listdir(first_set / name) for name in (folder, f"{folder}-others"))
+            cold.reader.call("chdir", f"/m/{start.name}/{folder}-others")
+            cold.reader.call("open", f"../{folder}", os.O_PATH)  # so that the kernel keeps the folder
+            listed = [path for path in cold.listed(f"../{folder}") if os.path.basename(path) in near]
+            reads = [("read", path) for path in listed[-BATCH:]]
+            late = [("call", "system", delay), reads[-1], ("forget_unused_files", "/m")]
+            results = cold.reader.each([*reads[:-1], *late, *(("read", name) for name in others)])
+            assert results == [*["old"] * (BATCH - 1), 0, "old", None, *["own"] * len(others)]
+            cold.reader.call("listdir", f"../{folder}")  # its answer follows those of the fetches
+            cold.read(others, "own")

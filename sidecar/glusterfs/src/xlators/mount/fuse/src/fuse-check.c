@@ -207,10 +207,18 @@ fuse_own_request(xlator_t *this, inode_t *inode)
         GF_FREE(finh);
         return NULL;
     }
-    finh->nodeid = inode_to_fuse_nodeid(inode);
+    /* The kernel may forget the file meanwhile. Another would get its ID. */
+    finh->nodeid = fuse_node_hold(inode->gfid);
     state->inode = inode_ref(inode);
     state->loc.inode = inode_find(state->itable, inode->gfid);
     return state;
+}
+
+void
+fuse_free_own_request(fuse_state_t *state)
+{
+    fuse_node_forgotten(state->finh->nodeid, 1);
+    free_fuse_state(state);
 }
 
 /* Whether a GETATTR must check the file, for those who keep it open. */

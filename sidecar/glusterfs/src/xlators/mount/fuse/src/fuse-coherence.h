@@ -187,6 +187,8 @@ void
 fuse_check(fuse_state_t *state, fuse_resume_fn_t done);
 fuse_state_t *
 fuse_own_request(xlator_t *this, inode_t *inode);
+void
+fuse_free_own_request(fuse_state_t *state);
 gf_boolean_t
 fuse_check_is_due(fuse_state_t *state);
 gf_boolean_t

@@ -122,7 +122,7 @@ fuse_end_fetch(fuse_state_t *fetch)
     under_way--;
     pthread_mutex_unlock(&mutex);
     if (fetch)
-        free_fuse_state(fetch);
+        fuse_free_own_request(fetch);
 }
 
 static void

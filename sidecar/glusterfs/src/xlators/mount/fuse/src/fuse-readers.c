@@ -78,7 +78,7 @@ fuse_reader_settled(fuse_state_t *state)
         node->watch.is_checking = _gf_false;
         node->watch.has_failed = error && error != ENOENT && error != ESTALE;
     }
-    free_fuse_state(state);
+    fuse_free_own_request(state);
 }
 
 static void

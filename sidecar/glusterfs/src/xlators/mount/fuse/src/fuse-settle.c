@@ -278,7 +278,7 @@ fuse_refresh_file(xlator_t *this, inode_t *inode)
         fuse_drop_inode(this, inode_to_fuse_nodeid(inode), 0);
     }
     if (state)
-        free_fuse_state(state);
+        fuse_free_own_request(state);
 }
 
 /* After a check that no request waits for. A file that cannot be reached keeps
