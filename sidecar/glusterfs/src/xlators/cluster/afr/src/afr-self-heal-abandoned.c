@@ -164,7 +164,23 @@ afr_settle_locked(call_frame_t *frame, inode_t *inode,
     return !ret;
 }
 
-/* All copies but `sink` blame it for its contents. Returns 0 or an error. */
+static gf_boolean_t
+afr_all_blame_contents(afr_private_t *priv, struct afr_reply *replies, int sink)
+{
+    int pending = 0;
+
+    for (int i = 0; i < priv->child_count; i++) {
+        afr_selfheal_fill_cell(
+            priv, replies[i].xdata, &pending, sink,
+            afr_index_for_transaction_type(AFR_DATA_TRANSACTION));
+        if (i != sink && !AFR_BLAME(pending))
+            return _gf_false;
+    }
+    return _gf_true;
+}
+
+/* Has all copies but `sink` blame it for its contents. Returns 0 or an error.
+ */
 static int
 afr_blame_contents(call_frame_t *frame, inode_t *inode, int sink)
 {
@@ -198,16 +214,11 @@ afr_blame_shorter_sinks(call_frame_t *frame, inode_t *inode, int source,
     int blamed = 0;
 
     for (int i = 0; i < priv->child_count; i++) {
-        int pending = 0;
         int ret = 0;
 
         if (!sinks[i] || AFR_IS_ARBITER_BRICK(priv, i) ||
-            replies[i].poststat.ia_size >= replies[source].poststat.ia_size)
-            continue;
-        afr_selfheal_fill_cell(
-            priv, replies[source].xdata, &pending, i,
-            afr_index_for_transaction_type(AFR_DATA_TRANSACTION));
-        if (AFR_BLAME(pending))
+            replies[i].poststat.ia_size >= replies[source].poststat.ia_size ||
+            afr_all_blame_contents(priv, replies, i))
             continue;
         if ((ret = afr_blame_contents(frame, inode, i)))
             return ret;

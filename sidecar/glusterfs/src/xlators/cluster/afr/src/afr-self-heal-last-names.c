@@ -23,6 +23,7 @@ typedef struct {
     int child;
     call_frame_t *frame;
     loc_t *folder;
+    loc_t *wanted;
 } afr_walk_t;
 
 static uint32_t
@@ -36,15 +37,51 @@ afr_occurrences(data_t *text, const char *word)
     return count;
 }
 
-/* Returns 1 if that copy's hidden folder has entries, 0, or an error. */
+/* Visits all that is below a folder, until `visit` returns other than 0. */
 static int
-afr_hides_entries(xlator_t *this, int child)
+afr_walk_below(afr_walk_t *walk, uuid_t gfid,
+               int (*visit)(xlator_t *, gf_dirent_t *, loc_t *, void *))
 {
+    afr_private_t *priv = walk->this->private;
+    inode_t *inode = inode_new(walk->this->itable);
+    struct iatt type = {.ia_type = IA_IFDIR};
+    loc_t folder = {0};
+    int ret = -ENOMEM;
+
+    gf_uuid_copy(type.ia_gfid, gfid);
+    gf_uuid_copy(folder.gfid, gfid);
+    if (inode) { /* entries can only be linked to a linked folder */
+        folder.inode = inode_link(inode, NULL, NULL, &type);
+        inode_unref(inode);
+    }
+    if (folder.inode)
+        ret = syncop_ftw(priv->children[walk->child], &folder,
+                         GF_CLIENT_PID_SELF_HEALD, walk, visit);
+    loc_wipe(&folder);
+    return ret;
+}
+
+static int
+afr_stop_at_file(xlator_t *subvol, gf_dirent_t *entry, loc_t *parent,
+                 void *data)
+{
+    loc_t *file = ((afr_walk_t *)data)->wanted;
+
+    return !gf_uuid_compare(entry->d_stat.ia_gfid, file->gfid);
+}
+
+/* Returns 1 if that copy's hidden folder holds the file, or for NULL anything.
+ * Otherwise returns 0, or an error. */
+static int
+afr_hides(xlator_t *this, int child, loc_t *file)
+{
+    afr_walk_t walk = {.this = this, .child = child, .wanted = file};
     inode_t *hidden = NULL;
     int ret = afr_anon_inode_create(this, child, &hidden);
 
     if (!ret && hidden)
-        ret = afr_selfheal_has_entries(this, child, hidden);
+        ret = file ? afr_walk_below(&walk, hidden->gfid, afr_stop_at_file)
+                   : afr_selfheal_has_entries(this, child, hidden);
     else if (ret != -ENOTCONN) /* it has no room for that folder */
         ret = 0;
     if (hidden)
@@ -74,7 +111,7 @@ afr_is_hidden_on(xlator_t *this, int child, loc_t *file)
     ret = syncop_getxattr(priv->children[child], file, &reply,
                           GFID2PATH_VIRT_XATTR_KEY, NULL, NULL);
     if (ret == -ENODATA) /* it has recorded none */
-        ret = afr_hides_entries(this, child);
+        ret = afr_hides(this, child, file);
     if (!reply)
         return ret == -ENOTCONN || ret == 1 ? ret : 0;
     paths = dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY);
@@ -211,32 +248,8 @@ afr_others_hide_entries(xlator_t *this, int child)
 
     for (int i = 0; ret == 1 && i < priv->child_count; i++) {
         if (i != child)
-            ret = afr_hides_entries(this, i);
+            ret = afr_hides(this, i, NULL);
     }
-    return ret;
-}
-
-/* Visits all that is below a folder, until `visit` returns other than 0. */
-static int
-afr_walk_below(afr_walk_t *walk, uuid_t gfid,
-               int (*visit)(xlator_t *, gf_dirent_t *, loc_t *, void *))
-{
-    afr_private_t *priv = walk->this->private;
-    inode_t *inode = inode_new(walk->this->itable);
-    struct iatt type = {.ia_type = IA_IFDIR};
-    loc_t folder = {0};
-    int ret = -ENOMEM;
-
-    gf_uuid_copy(type.ia_gfid, gfid);
-    gf_uuid_copy(folder.gfid, gfid);
-    if (inode) { /* entries can only be linked to a linked folder */
-        folder.inode = inode_link(inode, NULL, NULL, &type);
-        inode_unref(inode);
-    }
-    if (folder.inode)
-        ret = syncop_ftw(priv->children[walk->child], &folder,
-                         GF_CLIENT_PID_SELF_HEALD, walk, visit);
-    loc_wipe(&folder);
     return ret;
 }
 

@@ -207,8 +207,7 @@ fuse_own_request(xlator_t *this, inode_t *inode)
         GF_FREE(finh);
         return NULL;
     }
-    /* The kernel may forget the file meanwhile. Another would get its ID. */
-    finh->nodeid = fuse_node_hold(inode->gfid);
+    finh->nodeid = fuse_reserve_id(inode->gfid);
     state->inode = inode_ref(inode);
     state->loc.inode = inode_find(state->itable, inode->gfid);
     return state;
@@ -217,7 +216,7 @@ fuse_own_request(xlator_t *this, inode_t *inode)
 void
 fuse_free_own_request(fuse_state_t *state)
 {
-    fuse_node_forgotten(state->finh->nodeid, 1);
+    fuse_release_id(state->finh->nodeid);
     free_fuse_state(state);
 }
 

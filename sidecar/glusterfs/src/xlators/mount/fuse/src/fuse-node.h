@@ -240,6 +240,10 @@ uint64_t
 fuse_node_looked_up(xlator_t *this, inode_t *inode);
 uint64_t
 fuse_node_hold(uuid_t gfid);
+uint64_t
+fuse_reserve_id(uuid_t gfid);
+void
+fuse_release_id(uint64_t id);
 void
 fuse_node_resolved(xlator_t *this, inode_t *inode);
 void

@@ -22,6 +22,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static fuse_node_t *by_gfid[BUCKETS];
 static fuse_node_t *by_id[FUSE_MOST_NODES];
 static fuse_free_list_t free_list;
+static uint32_t reservations[FUSE_MOST_NODES];
 
 /* Returns the link that leads to the node, or would. */
 static fuse_node_t **
@@ -239,8 +240,34 @@ fuse_node_forgotten(uint64_t id, uint64_t lookups)
     }
     by_id[id] = NULL;
     node->index.id = 0;
-    fuse_free_record(&free_list, id);
+    if (!reservations[id])
+        fuse_free_record(&free_list, id);
     fuse_node_set_inode(node, NULL);
+}
+
+/* Returns the file's node ID, or 0. No other file gets it until its release,
+ * even if the kernel forgets it. Unlike a hold, this leaves the session alone,
+ * which may belong to a successor by then. */
+uint64_t
+fuse_reserve_id(uuid_t gfid)
+{
+    fuse_node_t *node = NULL;
+    uint64_t id = 0;
+
+    pthread_mutex_lock(&mutex);
+    if ((node = *__fuse_node_link(gfid)) && (id = node->index.id))
+        reservations[id]++;
+    pthread_mutex_unlock(&mutex);
+    return id;
+}
+
+void
+fuse_release_id(uint64_t id)
+{
+    pthread_mutex_lock(&mutex);
+    if (id && !--reservations[id] && !by_id[id])
+        fuse_free_record(&free_list, id);
+    pthread_mutex_unlock(&mutex);
 }
 
 /* GlusterFS's numbers all have the top bit, which programs that store them as

@@ -31,7 +31,8 @@
 typedef struct {
     struct list_head list;
     uint32_t thread;
-    uint64_t refused; /* a node ID */
+    uint64_t refused;      /* a node ID */
+    gf_boolean_t was_open; /* the refused request; else it was a GETATTR */
     uint64_t until;
     int lookups;
     fd_t *pin;
@@ -122,9 +123,9 @@ fuse_expect_retry(xlator_t *this, fuse_in_header_t *finh)
         list_add(&retry->list, &retries);
     if (retry) {
         retry->thread = finh->pid;
+        retry->was_open = finh->opcode == FUSE_OPEN;
         /* A mounted file is reached without a lookup that could pin it. */
-        retry->refused = finh->opcode == FUSE_OPEN ||
-                                 finh->opcode == FUSE_GETATTR
+        retry->refused = retry->was_open || finh->opcode == FUSE_GETATTR
                              ? finh->nodeid
                              : 0;
         retry->lookups = 0;
@@ -163,7 +164,7 @@ fuse_retry_found(fuse_state_t *state, uint64_t nodeid, fd_t *pin)
         spare = retry->pin;
         retry->pin = pin;
         /* A file that cannot be pinned must get to its open's own error. */
-        if (!pin && retry->refused != nodeid)
+        if (!retry->was_open || (!pin && retry->refused != nodeid))
             retry->refused = 0;
         retry->lookups++;
         __fuse_retry_extend(retry);
