@@ -194,3 +194,14 @@ def test_cached_contents_are_never_shorter_than_the_length_that_a_brick_reports(
         for node in NODES:
             claims.pool.shell(node, "for copy in $(find /data -name growing); do printf x >> $copy; done")
         text += "x"
+
+
+@pytest.mark.thorough
+def test_an_acl_applies_to_a_file_with_the_mode_of_a_link_file(tmp_path):
+    """Only a volume of one replica set allows that mode."""
+    with claims_on(tmp_path, "1x3") as claims:
+        claim = claims.new(SIZE)
+        (file := claims.path(claim) / "f").touch()
+        file.chmod(stat.S_ISVTX)
+        os.setxattr(file, ACCESS_ACL, bytes.fromhex(acl(0o750)))
+        assert stat.S_IMODE((claims.path(claim, B) / "f").stat().st_mode) == 0o1750

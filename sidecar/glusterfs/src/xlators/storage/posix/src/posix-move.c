@@ -196,6 +196,15 @@ posix_move_clear(int fd, struct stat *seen)
     return !seen->st_size || !sys_ftruncate(fd, 0);
 }
 
+static int
+posix_store_acl(const char *path, int fd, void *acl, size_t length)
+{
+    return (path ? sys_lsetxattr(path, POSIX_ACL_ACCESS_XATTR, acl, length, 0)
+                 : sys_fsetxattr(fd, POSIX_ACL_ACCESS_XATTR, acl, length, 0))
+               ? -errno
+               : 0;
+}
+
 /* Gives a link file an ACL without the rights that a mode holds, so that it
  * stays a link file. The chmod that publishes a copy then completes its ACL,
  * and no client finds a mode without the ACL. Takes the path, or else fd. */
@@ -206,6 +215,11 @@ posix_prepare_acl(const char *path, int fd, data_t *acl)
     posix_acl_xattr_header *masked = NULL;
     int ret = 0;
 
+    /* With one replica set, a user's file can have that mode too. */
+    if ((path ? sys_lgetxattr(path, DHT_LINKTO, NULL, 0)
+              : sys_fgetxattr(fd, DHT_LINKTO, NULL, 0)) < 0 &&
+        errno == ENODATA)
+        return posix_store_acl(path, fd, acl->data, acl->len);
     if (count <= POSIX_ACL_MINIMAL_ACE_COUNT) /* it says no more than a mode */
         return 0;
     if (!(masked = gf_memdup(acl->data, acl->len)))
@@ -215,9 +229,7 @@ posix_prepare_acl(const char *path, int fd, data_t *acl)
             (POSIX_ACL_USER_OBJ | POSIX_ACL_MASK | POSIX_ACL_OTHER))
             masked->entries[count].perm = 0;
     }
-    if (path ? sys_lsetxattr(path, POSIX_ACL_ACCESS_XATTR, masked, acl->len, 0)
-             : sys_fsetxattr(fd, POSIX_ACL_ACCESS_XATTR, masked, acl->len, 0))
-        ret = -errno;
+    ret = posix_store_acl(path, fd, masked, acl->len);
     GF_FREE(masked);
     return ret;
 }
