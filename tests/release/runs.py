@@ -25,6 +25,8 @@ class Run:
         """Raises LabError."""
         prepared = self.prepare() or {}
         variables = {**os.environ, **self.environment, **prepared}
+        # The Makefile's is relative, and Python refuses that inside a node. pytest has its own setting.
+        variables.pop("PYTHONPATH", None)
         command = [sys.executable, "-m", "pytest", "--durations=10", *self.options, *more, *self.paths]
         return subprocess.run(command, cwd=CHECKOUT, env=variables).returncode == 0
 
