@@ -7,7 +7,6 @@ import os
 import subprocess
 import sys
 import time
-from dataclasses import dataclass
 from pathlib import Path
 
 from lab import images
@@ -20,53 +19,57 @@ PART_MINUTES, SUITE_MINUTES = 30, 120
 """The budgets. A busy machine may exceed them, so they fail nothing."""
 OVERRIDES = ("PYTEST_ADDOPTS", images.OTHER_BUILD, "LAB_STORAGE_CLASS")
 """With one of these, a part would test less than the commit, or something else."""
+READERS_OF_THE_MANUAL = ("tests/e2e", "tests/engine")
+"""Their tests run its commands."""
 
 
-def fingerprint(checkout):
-    """Covers each file that git does not ignore, committed or not. Tests also run the manual's commands."""
+def concerns(part, path):
+    """Whether a change of that file could change the part's result. Nothing imports a `test_*` module."""
+    own = [Path(name.partition("::")[0]) for name in part.paths]
+    if path.match("test_*.py"):
+        return any(map(path.is_relative_to, own)) and f"--ignore={path}" not in part.options
+    if path.suffix == ".md":
+        return path.name != "CHANGELOG.md" and any(
+            one.is_relative_to(folder) for one in own for folder in READERS_OF_THE_MANUAL
+        )
+    return True
+
+
+def fingerprint(part, checkout):
+    """Covers the files that concern the part and that git does not ignore, committed or not."""
     listed = subprocess.check_output(["git", "ls-files", "-z", "-co", "--exclude-standard"], cwd=checkout)
-    paths = [checkout / os.fsdecode(name) for name in sorted(set(listed.split(b"\0")))]
-    files = [path for path in paths if path.is_file() and path != checkout / "CHANGELOG.md"]
+    paths = [Path(os.fsdecode(name)) for name in sorted(set(listed.split(b"\0")))]
+    files = {path: checkout / path for path in paths if (checkout / path).is_file() and concerns(part, path)}
     return cache.digest(
-        *(pin for file in files for pin in (f"{file.relative_to(checkout)} {os.access(file, os.X_OK)}", file))
+        *(pin for path, file in files.items() for pin in (f"{path} {os.access(file, os.X_OK)}", file))
     )
 
 
-@dataclass(frozen=True)
-class Passes:
-    """The parts that have passed on one state of the code: a file for each, with its minutes."""
-
-    folder: Path
-
-    @staticmethod
-    def of(checkout):
-        return Passes(checkout / "build/suite" / fingerprint(checkout))
-
-    def minutes(self):
-        return {file.name: float(file.read_text()) for file in self.folder.glob("[!.]*")}
-
-    def add(self, name, minutes):
-        self.folder.mkdir(parents=True, exist_ok=True)
-        (draft := self.folder / f".{os.getpid()}").write_text(str(minutes))
-        draft.replace(self.folder / name)
+def record(parts, name, checkout):
+    """The file that holds the part's minutes once it has passed on this code."""
+    return checkout / "build/suite" / f"{name}-{fingerprint(parts[name], checkout)}"
 
 
 def run(parts, names, checkout):
     """Returns the exit code. Raises LabError."""
-    passes, failed = Passes.of(checkout), set()
+    failed = set()
     for name in names:
-        if name in passes.minutes():
+        if (file := record(parts, name, checkout)).exists():
             continue
         print(f"Running the part {name}", flush=True)
         began = time.monotonic()
         has_passed = parts[name].passes()
-        if Passes.of(checkout) != passes:
+        if record(parts, name, checkout) != file:
             raise LabError(f"files have changed while the part {name} ran, so its result does not count")
         if has_passed:
-            passes.add(name, (time.monotonic() - began) / 60)
+            file.parent.mkdir(parents=True, exist_ok=True)
+            (draft := file.with_name(f".{os.getpid()}")).write_text(str((time.monotonic() - began) / 60))
+            draft.replace(file)
         else:
             failed.add(name)
-    print(*summary(parts, passes.minutes(), failed), sep="\n")
+    files = {name: record(parts, name, checkout) for name in parts}
+    minutes = {name: float(file.read_text()) for name, file in files.items() if file.exists()}
+    print(*summary(parts, minutes, failed), sep="\n")
     return 1 if failed else 0
 
 

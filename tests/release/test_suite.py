@@ -1,6 +1,7 @@
 """The suite runs a part again unless it has passed on this very code."""
 
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -10,7 +11,8 @@ from tests.release.runs import Run
 
 
 @pytest.fixture
-def checkout(tmp_path):
+def checkout(tmp_path, monkeypatch):
+    monkeypatch.setattr("tests.release.runs.CHECKOUT", tmp_path)
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     (tmp_path / ".gitignore").write_text("build/\n.*_cache\n__pycache__\n")
     (tmp_path / "build").mkdir()
@@ -21,7 +23,7 @@ def part(checkout, name, statement="pass"):
     """A real run of pytest, which appends its name to `build/runs`."""
     note = f"with open({str(checkout / 'build/runs')!r}, 'a') as runs: print({name!r}, file=runs)"
     (file := checkout / f"test_{name}.py").write_text(f"def test_it():\n    {note}\n    {statement}\n")
-    return Run([str(file)], ("--disable-plugin-autoload",))
+    return Run([file.name], ("--disable-plugin-autoload",))
 
 
 def runs(checkout):
@@ -35,6 +37,9 @@ def test_only_a_pass_is_remembered_and_only_for_this_code(checkout, capsys):
     assert "bad: FAILED\ngood: passed in" in capsys.readouterr().out
     part(checkout, "bad")
     assert suite.run(parts, ["bad"], checkout) == 0
+    assert "2 of 2 parts have passed" in capsys.readouterr().out
+    (checkout / "shared.py").touch()
+    assert suite.run(parts, ["bad"], checkout) == 0
     assert "good: not run\n1 of 2 parts have passed" in capsys.readouterr().out
 
 
@@ -46,13 +51,34 @@ def test_a_pass_does_not_count_if_the_code_has_changed_meanwhile(checkout):
 
 
 def test_names_modes_and_contents_count_but_not_the_changelog(checkout):
-    seen = [suite.fingerprint(checkout)]
+    cluster = Run(["tests/e2e"])
+    seen = [suite.fingerprint(cluster, checkout)]
     for change in ("touch a", "echo 1 > a", "chmod +x a", "git add a; mv a b"):
         subprocess.run(["sh", "-ec", change], cwd=checkout, check=True)
-        seen.append(suite.fingerprint(checkout))
+        seen.append(suite.fingerprint(cluster, checkout))
     assert len(set(seen)) == len(seen)
     subprocess.run(["sh", "-ec", "git add -A; touch CHANGELOG.md build/x"], cwd=checkout, check=True)
-    assert suite.fingerprint(checkout) == seen[-1]
+    assert suite.fingerprint(cluster, checkout) == seen[-1]
+
+
+@pytest.mark.parametrize(
+    ("path", "concerned"),
+    [
+        ("sidecar/gluster_sidecar/x.py", "one folder"),
+        ("tests/integration/conftest.py", "one folder"),
+        ("tests/e2e/a/test_one.py", "one"),
+        ("tests/e2e/a/test_two.py", ""),
+        ("tests/integration/a/test_one.py", "folder"),
+        ("tests/integration/test_ignored.py", ""),
+        ("docs/backup.md", "one"),
+    ],
+)
+def test_a_change_repeats_only_the_parts_that_could_notice_it(path, concerned):
+    parts = {
+        "one": Run(["tests/e2e/a/test_one.py::test_it"]),
+        "folder": Run(["tests/integration"], ("--ignore=tests/integration/test_ignored.py",)),
+    }
+    assert [name for name, part in parts.items() if suite.concerns(part, Path(path))] == concerned.split()
 
 
 def test_a_part_over_its_budget_is_named():
