@@ -19,6 +19,8 @@ class Step:
     """The attributes of its first argument, if that exists."""
     has_acls: bool
     uses_removed_folder: bool
+    names_one_file: bool
+    """Whether its two paths lead to the same inode."""
 
 
 @dataclass(frozen=True)
@@ -48,6 +50,11 @@ ALLOWED = {
         "`RENAME_EXCHANGE`, `RENAME_WHITEOUT`",
         ("EINVAL",),
         lambda step: step.name == "rename" and step.arguments[2] > RENAME_NOREPLACE,
+    ),
+    "idle rename": Allowed(
+        "A rename between two names of one file can be refused without the permission",
+        ("EACCES", "EPERM"),
+        lambda step: step.name == "rename" and step.names_one_file,
     ),
     "snapshot amid a write": Allowed("a `write` that is under way can be there in part", page="claims.md"),
     "O_TMPFILE": Allowed(

@@ -236,7 +236,9 @@ class Comparison:
         starts = [target[0] if isinstance(target, list) else target for target in targets]
         is_removed = any(isinstance(start, int) and self.is_removed_folder(start) for start in starts)
         attributes = self.state.get(str(targets[0]), {}) if targets else {}
-        return Step(name, arguments, attributes, self.has_acls, is_removed)
+        inodes = [self.state.get(str(target), {}).get("ino", target) for target in targets]
+        is_one_file = len(inodes) == 2 and inodes[0] == inodes[1]
+        return Step(name, arguments, attributes, self.has_acls, is_removed, is_one_file)
 
     def _buffered(self, name, arguments):
         if (at := _FLAGS_AT.get(name)) is None or not arguments[at] & os.O_DIRECT:
