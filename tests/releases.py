@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
 
-from lab import releases
+from lab import releases, rootfs
+
+PACKAGES = "usr/lib/python3/dist-packages"
 
 
 def source(release: str) -> Path:
@@ -18,3 +21,9 @@ def source(release: str) -> Path:
         if os.environ.get("CI", "").lower() not in ("", "0", "false"):
             pytest.fail(str(error), pytrace=False)
         pytest.skip(str(error))
+
+
+def unpack_image(release: str, folder: Path) -> None:
+    """Adds today's Python packages, because a pool's machines run today's daemon on any image."""
+    rootfs.unpack(releases.image_archive(release, print), folder)
+    subprocess.run(["cp", "-a", f"{rootfs.image() / PACKAGES}/.", folder / PACKAGES], check=True)

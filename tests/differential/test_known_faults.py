@@ -4,9 +4,10 @@ import re
 
 import pytest
 
-from lab import releases, rootfs
+from lab import releases
 from tests.differential.runs import differences_beside_events
 from tests.integration.claims.provisioned import claims_on
+from tests.releases import unpack_image
 
 pytestmark = pytest.mark.lab
 MOST_SEQUENCES = 300
@@ -24,7 +25,7 @@ MOST_SEQUENCES = 300
 )
 def test_the_same_calls_find_what_a_release_loses(tmp_path_factory, tmp_path, release, event, fault):
     old_image = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(release, print), old_image)
+    unpack_image(release, old_image)
 
     def has_fault(kinds):
         return any(re.match(fault, kind) for kind in kinds)

@@ -4,11 +4,12 @@ import time
 
 import pytest
 
-from lab import releases, rootfs
+from lab import releases
 from tests.overlap.allowed import ALLOWED
 from tests.overlap.draws import FOLDER_HISTORY_EVERY
 from tests.overlap.histories import ENDLESS_WAIT, WRONG_RESULT
 from tests.overlap.pools import run_in_pvc
+from tests.releases import unpack_image
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -47,7 +48,7 @@ FAULTS = {
 @pytest.mark.parametrize(("release", "layout", "is_sought", "step"), FAULTS.values(), ids=FAULTS)
 def test_the_same_draws_find_a_fault_of_a_release(tmp_path_factory, release, layout, is_sought, step):
     image = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(release, print), image)
+    unpack_image(release, image)
     with run_in_pvc(tmp_path_factory.mktemp("pool"), layout, image, patience=5) as run:
         began = time.monotonic()
         for seed in range(step, 500 * step, step):

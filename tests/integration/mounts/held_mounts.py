@@ -2,9 +2,9 @@
 
 from contextlib import contextmanager
 
-from lab import releases, rootfs
 from tests.integration.bare import power_on
 from tests.integration.commands import run, wait_for
+from tests.releases import unpack_image
 from tests.sharing.remote import PROGRAMS, Remote
 from tests.simulation.pool import host
 
@@ -140,7 +140,7 @@ def await_successor(holder):
 
 def power_on_release(pool, machine, release, folder):
     """Starts a machine with that release's image, which it unpacks into the folder."""
-    rootfs.unpack(releases.image_archive(release, print), folder)
+    unpack_image(release, folder)
     today, pool.rootfs = pool.rootfs, folder
     try:
         power_on(pool, machine)

@@ -6,9 +6,10 @@ import pytest
 from gluster_sidecar.common.gluster.file_times import volume_ctime
 from gluster_sidecar.contract.volume_options import COMMON
 
-from lab import releases, rootfs
+from lab import releases
 from tests.integration.bare import bare, become_peers, mount, power_on, start_volume
 from tests.integration.sharing.pools import applications
+from tests.releases import unpack_image
 from tests.sharing import promises
 from tests.sharing.folders import ROUNDS, staged
 
@@ -20,7 +21,7 @@ OLD_NODE, NEW_NODE, OLD_CLIENT, NEW_CLIENTS = 1, 2, 3, (4, 5)
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory):
     old = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(releases.NEWEST, print), old)
+    unpack_image(releases.NEWEST, old)
     with bare(tmp_path_factory.mktemp("mixed"), NEW_NODE, *NEW_CLIENTS, clocks={OLD_CLIENT: 0}) as pool:
         pool.rootfs = old
         power_on(pool, OLD_NODE, OLD_CLIENT)
