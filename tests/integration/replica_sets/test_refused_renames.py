@@ -7,7 +7,7 @@ import pytest
 
 from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
-from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
+from tests.integration.sharing.pools import CLIENTS, applications, is_locked, shared_volume
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 SETS = (1, 3)
@@ -79,3 +79,23 @@ def test_a_file_keeps_no_mark_if_its_new_name_is_taken_during_the_rename(pool):
         assert a.errno() == errno.EEXIST
         assert "trusted.glusterfs.dht.moving" not in os.listxattr(copy)
         b.call("unlink", source)
+
+
+def test_a_target_that_appears_and_then_gets_a_file_is_not_empty(tmp_path):
+    """The kernel repeats a call only once."""
+    with shared_volume(tmp_path, "2x2", slow_disk("mkdir,rename", 3)) as pool, applications(pool) as start:
+        a, b, top = start(0), start(1), start.name
+        a.call("mkdir", "source")
+
+        # The first try finds no target, and then waits for the lock of its mkdir.
+        b.begin("call", "mkdir", "target")
+        wait_for("the mkdir has its lock", lambda: is_locked(pool, "target"))
+        a.begin("call", "rename", "source", "target")
+        b.end()
+
+        wait_for("the second try has reached one set", lambda: len(sets_with(pool, f"{top}/source")) < 2)
+        (node,) = sets_with(pool, f"{top}/source")
+        for copy in (node, node + 1):
+            pool.shell(copy, f"touch /data/brick/{top}/target/file")
+        assert a.errno() == errno.ENOTEMPTY
+        assert sets_with(pool, f"{top}/source") == sets_with(pool, f"{top}/target") == list(SETS)

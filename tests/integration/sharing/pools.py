@@ -72,6 +72,10 @@ def option(pool, name, value):
         pool.gluster(1, "volume", "reset", "data", name)
 
 
+def is_locked(pool, name):
+    return any(f"basename={name}" in pool.shell(node, DUMP) for node in (1, 3))
+
+
 def await_volfile(pool, client, text, there=True):
     def has_arrived():
         # The read fails if the client switches to the new file at that moment.

@@ -10,19 +10,15 @@ from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import (
     CLIENTS,
-    DUMP,
     LAYOUTS,
     PATIENT,
     applications,
     cut_off,
+    is_locked,
     shared_volume,
 )
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
-
-
-def is_locked(pool, name):
-    return any(f"basename={name}" in pool.shell(node, DUMP) for node in (1, 3))
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)

@@ -47,14 +47,6 @@ __afr_attr_changes(afr_cached_lock_t *cached, afr_local_t *local)
         cached->is_attr_unsure = _gf_true;
 }
 
-static gf_boolean_t
-afr_ctime_is_later(struct iatt *one, struct iatt *other)
-{
-    return one->ia_ctime != other->ia_ctime
-               ? one->ia_ctime > other->ia_ctime
-               : one->ia_ctime_nsec > other->ia_ctime_nsec;
-}
-
 /* Writes that run together only advance the length and the times. */
 void
 __afr_attr_changed(afr_cached_lock_t *cached, afr_local_t *local)
@@ -66,7 +58,7 @@ __afr_attr_changed(afr_cached_lock_t *cached, afr_local_t *local)
         cached->is_attr_unsure = _gf_true;
         return;
     }
-    cached->attr = afr_ctime_is_later(&before, after) ? before : *after;
+    cached->attr = afr_has_changed_later(&before, after) ? before : *after;
     cached->attr.ia_size = max(before.ia_size, after->ia_size);
     cached->attr.ia_blocks = max(before.ia_blocks, after->ia_blocks);
     cached->has_attr = _gf_true;
@@ -187,7 +179,7 @@ __afr_attr_defer(afr_cached_lock_t *cached, call_frame_t *frame)
     after.ia_ctime = frame->root->ctime.tv_sec;
     after.ia_ctime_nsec = frame->root->ctime.tv_nsec;
     if (!afr_attr_only_widens(&cached->attr, &after) ||
-        !afr_ctime_is_later(&after, &cached->attr) ||
+        !afr_has_changed_later(&after, &cached->attr) ||
         !(local->xdata_rsp = local->xdata_rsp ?: dict_new()) ||
         !(cached->deferred = cached->deferred ?: copy_frame(frame)))
         return _gf_false;

@@ -59,14 +59,6 @@ afr_locks_in(struct afr_reply *reply)
 }
 
 static gf_boolean_t
-afr_has_changed_later(struct iatt *own, struct iatt *theirs)
-{
-    return own->ia_ctime != theirs->ia_ctime
-               ? own->ia_ctime > theirs->ia_ctime
-               : own->ia_ctime_nsec > theirs->ia_ctime_nsec;
-}
-
-static gf_boolean_t
 afr_has_seen_more(struct afr_reply *one, struct afr_reply *other)
 {
     struct iatt *own = &one->poststat;

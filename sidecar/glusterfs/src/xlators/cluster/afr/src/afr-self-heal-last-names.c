@@ -111,9 +111,9 @@ afr_is_hidden_on(xlator_t *this, int child, loc_t *file)
     ret = syncop_getxattr(priv->children[child], file, &reply,
                           GFID2PATH_VIRT_XATTR_KEY, NULL, NULL);
     if (ret == -ENODATA) /* it has recorded none */
-        ret = afr_hides(this, child, file);
+        return afr_hides(this, child, file);
     if (!reply)
-        return ret == -ENOTCONN || ret == 1 ? ret : 0;
+        return ret == -ENOTCONN ? ret : 0;
     paths = dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY);
     hidden = afr_occurrences(paths, priv->anon_inode_name);
     recorded = 1 + afr_occurrences(paths, ":/");

@@ -235,25 +235,55 @@ fuse_caller_renames(fuse_state_t *state)
     return fuse_renamed_path(fuse_call_of(state)) != 0;
 }
 
-/* Whether the call is known to rename another name than this one. */
-gf_boolean_t
-fuse_caller_renames_other(fuse_state_t *state, const char *name)
+/* Reads the path at that address of the caller. Returns its last name, or NULL.
+ */
+static char *
+fuse_last_name(fuse_state_t *state, unsigned long address,
+               char path[PATH_MAX + 1])
 {
-    char path[PATH_MAX + 1] = "";
-    struct iovec here = {path, PATH_MAX};
-    struct iovec there = {(void *)fuse_renamed_path(fuse_call_of(state)),
-                          PATH_MAX};
+    struct iovec here = {memset(path, 0, PATH_MAX + 1), PATH_MAX};
+    struct iovec there = {(void *)address, PATH_MAX};
     char *last = NULL;
     char *rest = NULL;
     char *part = NULL;
 
-    if (!there.iov_base ||
+    if (!address ||
         process_vm_readv(state->finh->pid, &here, 1, &there, 1, 0) <= 0)
-        return _gf_false;
+        return NULL;
     for (part = strtok_r(path, "/", &rest); part;
          part = strtok_r(NULL, "/", &rest))
         last = part;
+    return last;
+}
+
+/* Whether the call is known to rename another name than this one. */
+gf_boolean_t
+fuse_caller_renames_other(fuse_state_t *state, const char *name)
+{
+    char path[PATH_MAX + 1];
+    char *last = fuse_last_name(state, fuse_renamed_path(fuse_call_of(state)),
+                                path);
+
     return last && strcmp(last, name);
+}
+
+/* Returns the last name in the path of an open(), or NULL if it is unknown. */
+char *
+fuse_caller_opened_name(fuse_state_t *state, char path[PATH_MAX + 1])
+{
+    fuse_call_t call = fuse_call_of(state);
+
+    switch (call.number) {
+#ifdef SYS_open
+        case SYS_creat:
+        case SYS_open:
+            return fuse_last_name(state, call.arguments[0], path);
+#endif
+        case SYS_openat:
+        case SYS_openat2:
+            return fuse_last_name(state, call.arguments[1], path);
+    }
+    return NULL;
 }
 
 /* Whether a lookup's ESTALE is known to reach the application. The kernel

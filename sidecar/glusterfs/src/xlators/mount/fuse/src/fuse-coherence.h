@@ -275,6 +275,12 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr);
 /* fuse-paths.c */
 void
 fuse_note_refusal(uint32_t thread);
+void
+fuse_begin_taking(fuse_state_t *state);
+void
+fuse_end_taking(fuse_state_t *state, gf_boolean_t is_taken);
+gf_boolean_t
+fuse_checks_taken_name(fuse_state_t *state);
 gf_boolean_t
 fuse_has_news(fuse_state_t *state);
 gf_boolean_t

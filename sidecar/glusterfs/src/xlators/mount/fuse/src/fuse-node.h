@@ -78,6 +78,14 @@ typedef struct fuse_node {
     /* Path walks that began before this may have come by a lost name. */
     uint64_t stale_entry_time;
 
+    /* -- fuse-paths.c: this machine's latest rename or unlink */
+    struct {
+        uint32_t name; /* the hash of the one that it takes away */
+        uint64_t began;
+        uint64_t until;  /* opens may come by that name */
+        uint32_t thread; /* that has called it */
+    } taking;
+
     /* -- fuse-twins.c and fuse-coherence.c */
     uint64_t name_time;        /* when the kernel was last told any name */
     uint64_t second_name_time; /* and another one than `name` */

@@ -15,6 +15,8 @@
  * cache. It may have come by another name, so the thread's second try is let
  * through. */
 
+#include <glusterfs/hashfn.h>
+
 #include "fuse-coherence.h"
 
 typedef struct {
@@ -181,6 +183,90 @@ fuse_name_victim(fuse_state_t *state)
     if (!state->xdata && !(state->xdata = dict_new()))
         return -ENOMEM;
     return dict_set_gfuuid(state->xdata, GF_VICTIM, loc->inode->gfid, true);
+}
+
+/* -- names that this machine takes away
+ *
+ * Other machines see a rename or an unlink once the bricks have it, but walks
+ * here pass the old name until its caller has run again. An open's check would
+ * not notice: it goes by the new name, or by none. */
+
+static uint32_t
+fuse_hash_name(const char *name)
+{
+    return SuperFastHash(name, strlen(name));
+}
+
+static void
+fuse_note_taken_name(fuse_state_t *state, loc_t *loc, uint64_t until)
+{
+    if (loc->inode && IA_ISREG(loc->inode->ia_type)) {
+        WITH_NODE(node, state->this, loc->inode)
+        {
+            node->taking.name = fuse_hash_name(loc->name);
+            node->taking.began = state->began;
+            node->taking.until = until;
+            node->taking.thread = state->finh->pid;
+        }
+    }
+}
+
+/* Before a rename or an unlink goes to the bricks. */
+void
+fuse_begin_taking(fuse_state_t *state)
+{
+    fuse_note_taken_name(state, &state->loc, UINT64_MAX);
+    fuse_note_taken_name(state, &state->loc2, UINT64_MAX);
+}
+
+void
+fuse_end_taking(fuse_state_t *state, gf_boolean_t is_taken)
+{
+    uint64_t until = is_taken ? gf_now_ns() + SLACK : 0;
+
+    fuse_note_taken_name(state, &state->loc, until);
+    fuse_note_taken_name(state, &state->loc2, until);
+}
+
+static void
+fuse_judge_open(fuse_state_t *state)
+{
+    char path[PATH_MAX + 1];
+    char *name = fuse_caller_opened_name(state, path);
+
+    if (!name || fuse_hash_name(name) != state->open.taken_name) {
+        ((fuse_resume_fn_t)state->resume_fn)(state);
+        return;
+    }
+    fuse_note_refusal(state->finh->pid);
+    send_fuse_err(state->this, state->finh, ESTALE);
+    free_fuse_state(state);
+}
+
+/* For an open. Returns true if it has taken the request over, to refuse or
+ * resume it. Only the caller of the change has surely walked after it. */
+gf_boolean_t
+fuse_checks_taken_name(fuse_state_t *state)
+{
+    uint64_t began = 0;
+
+    if (state->open.taken_name || !fuse_is_about_file(state))
+        return _gf_false;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        if (state->began < node->taking.until &&
+            state->finh->pid != node->taking.thread)
+            state->open.taken_name = node->taking.name;
+        began = node->taking.began;
+    }
+    /* A slow change can outlast the record of a second try. */
+    if (!state->open.taken_name ||
+        fuse_was_refused(state->finh->pid, began, _gf_false) ||
+        fuse_retry_opens(state))
+        return _gf_false;
+    fuse_in_thread(state, fuse_judge_open);
+    return _gf_true;
 }
 
 /* -- requests by path */

@@ -164,6 +164,39 @@ fuse_find_names(void *data)
     return fuse_needs_kernel(state, &state->loc2) ? ESTALE : 0;
 }
 
+/* Asks with the known inode, so DHT restores a folder that some set lacks. It
+ * links nothing: the kernel would not learn of another folder. */
+static gf_boolean_t
+fuse_keeps_folder(fuse_state_t *state, loc_t *loc)
+{
+    dict_t *xdata = dict_new();
+    gf_boolean_t keeps = _gf_false;
+    struct iatt attr;
+
+    if (xdata) {
+        keeps = !dict_set_int8(xdata, GF_CONTENT_VERSION, 0) &&
+                !syncop_lookup(state->active_subvol, loc, &attr, NULL, xdata,
+                               NULL) &&
+                !gf_uuid_compare(attr.ia_gfid, loc->inode->gfid);
+        dict_unref(xdata);
+    }
+    return keeps;
+}
+
+/* DHT also answers ESTALE if the target got a file during the rename. Folders
+ * that still have their names need no new check by the kernel. */
+static int
+fuse_find_folders(void *data)
+{
+    fuse_state_t *state = data;
+
+    if (fuse_keeps_folder(state, &state->loc2) &&
+        fuse_keeps_folder(state, &state->loc))
+        return 0;
+    fuse_expect_retry(state->this, state->finh);
+    return ESTALE;
+}
+
 static int
 fuse_names_found(int error, call_frame_t *frame, void *data)
 {
@@ -199,6 +232,21 @@ fuse_correct_kernel(fuse_state_t *state)
     fuse_guard_lost_names(state->this, fuse_scope(state));
 }
 
+/* Returns false after too many tries. */
+static gf_boolean_t
+fuse_try_again(fuse_state_t *state, synctask_fn_t find)
+{
+    if (state->tries++ == MOST_TRIES)
+        return _gf_false;
+
+    state->meant = state->meant ?: inode_ref(state->loc.inode);
+    fuse_claim_settle(state, _gf_false);
+    if (synctask_new(state->this->ctx->env, find, fuse_names_found, NULL,
+                     state))
+        fuse_names_found(ENOMEM, NULL, state);
+    return _gf_true;
+}
+
 /* For the result of a rename or an unlink. Returns true if it has taken the
  * request over, to fail or resume it. */
 gf_boolean_t
@@ -206,8 +254,11 @@ fuse_repeats_call(fuse_state_t *state, int error)
 {
     _Atomic gf_boolean_t *repeats = &is_repeating[state->finh->pid % THREADS];
 
-    if (!state->loc.inode || IA_ISDIR(state->loc.inode->ia_type))
+    if (!state->loc.inode)
         return _gf_false;
+    if (IA_ISDIR(state->loc.inode->ia_type))
+        return error == ESTALE && state->loc2.inode &&
+               fuse_try_again(state, fuse_find_folders);
     if (!error && state->meant && state->meant != state->loc.inode)
         fuse_correct_kernel(state);
     if (error != ESTALE) {
@@ -216,13 +267,5 @@ fuse_repeats_call(fuse_state_t *state, int error)
     }
     if (!state->meant && !atomic_exchange(repeats, _gf_true))
         return _gf_false;
-    if (state->tries++ == MOST_TRIES)
-        return _gf_false;
-
-    state->meant = state->meant ?: inode_ref(state->loc.inode);
-    fuse_claim_settle(state, _gf_false);
-    if (synctask_new(state->this->ctx->env, fuse_find_names, fuse_names_found,
-                     NULL, state))
-        fuse_names_found(ENOMEM, NULL, state);
-    return _gf_true;
+    return fuse_try_again(state, fuse_find_names);
 }

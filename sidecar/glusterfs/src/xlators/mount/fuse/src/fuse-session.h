@@ -237,6 +237,8 @@ gf_boolean_t
 fuse_caller_renames(fuse_state_t *state);
 gf_boolean_t
 fuse_caller_renames_other(fuse_state_t *state, const char *name);
+char *
+fuse_caller_opened_name(fuse_state_t *state, char path[PATH_MAX + 1]);
 gf_boolean_t
 fuse_caller_cannot_retry(fuse_state_t *state);
 
