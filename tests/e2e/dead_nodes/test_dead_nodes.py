@@ -1,5 +1,7 @@
 """A storage node leaves a machine that stays away, with its disk and without an operator."""
 
+import re
+
 import pytest
 
 from tests.e2e.clients import PLACE, free_machines
@@ -33,4 +35,6 @@ def test_a_storage_node_moves_and_its_machine_can_return(cluster, apps, fail, re
     expected = [str(number) for number in range(count)]
     assert writer.errors() == []
     assert writer.shell(f"head -n {count} {PLACE}/{writer.name}").split() == expected
-    assert cluster.brick(f"head -n {count} /data/brick/{writer.name}", node=2).split() == expected
+    # If the volume's creation had to be repeated, its bricks are in other folders than the first.
+    (folder,) = re.findall(r" gluster-2\.\S+:(\S+)", bricks)
+    assert cluster.brick(f"head -n {count} {folder}/{writer.name}", node=2).split() == expected
