@@ -34,7 +34,10 @@ WITNESSES = "role=gluster-witness"
 GLUSTER_PODS = ("get", "pods", "-l", "role in (gluster,gluster-witness)", "-o", "name")
 CLIENT_PODS = ("get", "pods", "-l", "name=gluster-client", "-o", "name")
 CLIENT = "hostname; cat /etc/hosts; grep -h '^\\[.*] [WE] ' /var/log/glusterfs/clients/*.log | tail -n 60"
-CRASH = re.compile(r"^(?:\S+ ended with status|fatal error:|panic:|F\d{4} ).*", re.MULTILINE)
+CRASH = re.compile(
+    r"^(?:\S+ ended with status|F\d{4} ).*|^(?:fatal error|panic):(?:.*\n){1,30}", re.MULTILINE
+)
+"""A panic comes with the start of its stack."""
 PROJECT_FILES = (
     "__main__.py",
     "gluster_stack",

@@ -114,6 +114,14 @@ def test_a_probe_is_repeated_only_if_the_kubelet_was_away(tmp_path, status, outc
     assert attempt(Check.FSYNC, lambda: file_checks.fsync(pod, 60_000)).outcome == outcome
 
 
+def test_a_probe_that_a_kubelets_crash_has_cut_short_is_repeated_if_that_does_no_harm(tmp_path):
+    pod = local_pod(tmp_path)
+    pod.sandbox.api.execute = Mock(wraps=pod.sandbox.api.execute, side_effect=["", DEFAULT, ""])
+    assert pod.run("capacity", "/files") > 0
+    with pytest.raises(Unavailable, match="does not answer"):
+        pod.run("exchange", "/files/name", "text")
+
+
 def test_folders_that_are_not_the_same_pvc_fail(tmp_path):
     pod, beside, apart = (local_pod(tmp_path / name) for name in "aab")
     assert file_checks.sharing(pod, beside).has_passed

@@ -6,7 +6,6 @@ import json
 import secrets
 from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import partial
 from http import HTTPStatus
 from typing import Any, Final
 
@@ -19,6 +18,8 @@ from .sandbox import POD, REQUEST_SECONDS, Sandbox
 ADVICE: Final = "Look the error up in docs/how-to/pod-cannot-mount.md."
 MOST_ERRORS: Final = 2
 """After so many calls in a row without an answer, further ones would only wait for the timeout as well."""
+UNREPEATABLE: Final = ("exchange", "hold")
+"""A second call would find what the first one has left."""
 
 
 @dataclass(slots=True)
@@ -48,9 +49,14 @@ class ProbePod:
             raise Unavailable(f"The pod on {self.node_name} is given up after repeated errors.")
         seconds = self.sandbox.timeout
         command = ("python3", f"{PROBE_FOLDER}/{PROBE_FILE}", f"{seconds:g}", operation, *map(str, arguments))
-        execute = partial(self.sandbox.api.execute, self.name, CONTAINER, command, seconds + REQUEST_SECONDS)
+
+        def ask() -> list[str]:
+            # If the kubelet crashes meanwhile, the API server reports a success without output.
+            text = self.sandbox.api.execute(self.name, CONTAINER, command, seconds + REQUEST_SECONDS)
+            return [text] if text or operation in UNREPEATABLE else []
+
         try:
-            (text,) = self.sandbox.wait(lambda: [execute()], _has_not_begun)  # an empty text is final, too
+            (text,) = self.sandbox.wait(ask, _has_not_begun) or [""]
             answer = json.loads(text)
         except (Unavailable, ValueError) as error:
             self._errors += 1
