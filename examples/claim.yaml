@@ -30,7 +30,7 @@ spec:
           command: [sh, -c, 'echo "hello from $HOSTNAME" >> /data/hello; exec sleep infinity']
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
-            - {name: files, mountPath: /data}
+            - {name: files, mountPath: /data, mountPropagation: HostToContainer}
       volumes:
         - name: files
           persistentVolumeClaim: {claimName: files}
