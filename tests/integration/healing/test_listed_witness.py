@@ -1,4 +1,4 @@
-"""No listing comes from a witness, whose files are all empty (afr-listed-arbiters.patch)."""
+"""A listing from a witness gives no sizes, since its files are all empty (afr-listed-arbiters.patch)."""
 
 import os
 
