@@ -1,4 +1,4 @@
-"""No call fails while its descriptor follows a file to another replica set (afr-half-open-descriptors.patch)."""
+"""No call fails while its descriptor follows a file to another set (afr-half-open-descriptors.patch)."""
 
 import os
 import random
