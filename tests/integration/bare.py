@@ -92,6 +92,10 @@ def start_volume(
     pool.gluster(nodes[0], "volume", "start", name)
 
 
+def add_set(pool: Pool, nodes: Iterable[int], folder: str) -> None:
+    pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/{folder}" for n in nodes), "force")
+
+
 def set_options(pool: Pool, options: Mapping[str, str], node: int = 1, volume: str = "data") -> None:
     """Takes one command for all, because each costs half a second."""
     pool.gluster(node, "volume", "set", volume, *(word for option in options.items() for word in option))

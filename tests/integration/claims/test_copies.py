@@ -16,14 +16,13 @@ from gluster_sidecar.csi.claims.copy_engine.writer import BricksChangedError
 from lab.releases import NEWEST
 from tests.effort import THOROUGH
 from tests.files import described
-from tests.integration.bare import bricks_away, heal, power_on
+from tests.integration.bare import add_set, bricks_away, heal, power_on
 from tests.integration.claims.claim_writers import IN_ORDER, PAGES, SCRIBBLER, check_order, writing
 from tests.integration.claims.provisioned import MIB, A, B, claims_on
 from tests.integration.rebalance.moves import has_ended
 from tests.integration.sharing.pools import cut_off, requests
 from tests.random_changes import change, copy_beside_changes
 from tests.releases import source
-from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
 NODES, SIZE = (1, 2, 3), 256 * MIB
@@ -204,10 +203,9 @@ def test_a_power_cut_before_or_after_the_sync_loses_nothing(claims, copy, cut):
 @pytest.mark.thorough
 def test_a_growth_and_its_rebalance_tear_nothing(claims, copy):
     copy.fill(600)
-    bricks = [f"{host(node)}:/data/second" for node in NODES]
     copy.complete()
     with writing(claims.pool, B, claims.inside(copy.claim), IN_ORDER, "in-order"):
-        claims.pool.gluster(1, "volume", "add-brick", "data", *bricks, "force")
+        add_set(claims.pool, NODES, "second")
         claims.pool.gluster(1, *(rebalance := ("volume", "rebalance", "data")), "start")
         has_run = True
         while has_run:

@@ -12,11 +12,10 @@ from gluster_sidecar.csi.claims import housekeeping, removal
 from gluster_sidecar.csi.claims.bricks import Bricks
 from gluster_sidecar.csi.claims.removal import Removals
 
-from tests.integration.bare import bricks_away, heal
+from tests.integration.bare import add_set, bricks_away, heal
 from tests.integration.claims.provisioned import MIB, A, claims_on, controller, fill_set, fill_tree
 from tests.integration.commands import wait_for
 from tests.integration.rebalance.moves import REBALANCE, has_ended
-from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
 NODES = (1, 2, 3, 4)
@@ -181,8 +180,7 @@ def test_a_large_removal_counts_up_and_goes_on_after_a_restart_with_a_brick_down
 def test_a_claim_is_removed_during_a_rebalance(tmp_path):
     with claims_on(tmp_path, "1x3") as claims:
         (record, _), (_, kept) = filled(claims, 3000), filled(claims, 200)
-        bricks = [f"{host(node)}:/data/new" for node in (1, 2, 3)]
-        claims.pool.gluster(1, "volume", "add-brick", "data", *bricks, "force")
+        add_set(claims.pool, (1, 2, 3), "new")
         claims.bricks = 6
         claims.await_bricks()
         claims.pool.gluster(1, *REBALANCE, "start", "force")

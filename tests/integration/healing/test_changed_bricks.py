@@ -4,10 +4,9 @@ import os
 
 import pytest
 
-from tests.integration.bare import await_bricks, bricks_away, heal, slow_disk
+from tests.integration.bare import add_set, await_bricks, bricks_away, heal, slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import CLIENTS, shared_volume
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 NODES, CLIENT, SINK = (1, 2, 3), CLIENTS[0], 1
@@ -28,7 +27,7 @@ def test_it_ends_its_old_healers_and_goes_on(tmp_path):
         for_one_set = healers(pool, SINK + 1)
         copies = [pool.files(SINK) / f"data/brick/{file + 1}" for file in range(FILES)]
         wait_for("the heals have begun", lambda: any(map(os.path.getsize, copies)))
-        pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/more" for n in NODES), "force")
+        add_set(pool, NODES, "more")
         await_bricks(pool, CLIENT, 6)
         pool.gluster(1, "volume", "set", "data", "delay-gen.delay-duration", "1")
         heal(pool, *NODES)

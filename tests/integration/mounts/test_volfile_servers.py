@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.integration.bare import bare
+from tests.integration.bare import add_set, bare, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.observations import answers
 from tests.integration.pool import Pool
@@ -23,13 +23,8 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
         for node in (2, 3):
             pool.gluster(1, "peer", "probe", host(node))
         wait_for("all know all", lambda: all(peers_in_cluster(pool, node) == 2 for node in (1, 2, 3)))
-        pool.gluster(1, "volume", "create", "data", "replica", "2", *bricks("brick"), "force")
-        pool.gluster(1, "volume", "start", "data")
+        start_volume(pool, 1, 2, options={})
         yield pool
-
-
-def bricks(name: str) -> list[str]:
-    return [f"{host(node)}:/data/{name}" for node in (1, 2)]
 
 
 def test_a_client_whose_last_server_has_gone_for_good_sees_the_volume_grow(pool: Pool) -> None:
@@ -42,7 +37,7 @@ def test_a_client_whose_last_server_has_gone_for_good_sees_the_volume_grow(pool:
     # Each time its glusterd exits, the client moves on to the next server.
     wait_for("it asks the server that has gone", lambda: asks_the_last(pool))
     wait_for("both are in the pool again", lambda: both_know_each_other(pool))
-    pool.gluster(1, "volume", "add-brick", "data", *bricks("more"), "force")
+    add_set(pool, (1, 2), "more")
     wait_for("it sees the new bricks", lambda: "data-client-3" in graph(pool))
 
 

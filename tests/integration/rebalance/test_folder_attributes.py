@@ -9,7 +9,7 @@ from functools import partial
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
-from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.bare import add_set, await_bricks, bare, become_peers, start_volume
 from tests.integration.rebalance.attributes import DEFAULT, attributes, with_acls
 from tests.integration.rebalance.move_steps import ACL, CLIENT, COPY, SOURCE
 from tests.integration.rebalance.moves import REBALANCE, run_to_end, two_sets
@@ -34,7 +34,7 @@ def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
         before = look()
         for leaving in (COPY, SOURCE):
             if leaving == SOURCE:
-                gluster("volume", "add-brick", "data", *(f"{host(node)}:/data/new" for node in COPY), "force")
+                add_set(pool, COPY, "new")
                 run_to_end(pool, REBALANCE)
                 assert look() == before
             removal = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in leaving))
@@ -46,10 +46,7 @@ def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
 
 def test_a_new_set_gets_the_attributes_of_folders_whose_first_set_has_left(tmp_path):
     """A folder's attributes are copied from one set. If that has left, the new one can take its place."""
-
-    def bricks(name):
-        return [f"{host(node)}:/data/{name}" for node in SOURCE]
-
+    leaving = [f"{host(node)}:/data/leaving" for node in SOURCE]
     with bare(tmp_path, *SOURCE, CLIENT) as pool:
         become_peers(pool, *SOURCE)
         start_volume(pool, *SOURCE, options=COMMON, copies=2, folders=("brick", "kept", "leaving"))
@@ -57,9 +54,9 @@ def test_a_new_set_gets_the_attributes_of_folders_whose_first_set_has_left(tmp_p
         for folder in (folders := [top / f"{parent}/{child}" for parent in range(12) for child in range(12)]):
             folder.mkdir(parents=True)
             os.setxattr(folder, "security.a", b"a")
-        run_to_end(pool, removal := ("volume", "remove-brick", "data", *bricks("leaving")))
+        run_to_end(pool, removal := ("volume", "remove-brick", "data", *leaving))
         gluster(*removal, "commit")
-        gluster("volume", "add-brick", "data", *bricks("new"), "force")
+        add_set(pool, SOURCE, "new")
         run_to_end(pool, REBALANCE)
         with_acls(pool, CLIENT)
         assert [folder for folder in folders if "security.a" not in os.listxattr(folder)] == []

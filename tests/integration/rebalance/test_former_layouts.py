@@ -8,9 +8,8 @@ from contextlib import ExitStack, suppress
 
 import pytest
 
-from tests.integration.bare import await_bricks, bare, become_peers, bricks_away, mount, start_volume
+from tests.integration.bare import add_set, await_bricks, bare, become_peers, bricks_away, mount, start_volume
 from tests.integration.rebalance.moves import REBALANCE, run_to_end
-from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
 NODES, CLIENTS = (1, 2), (3, 4)
@@ -36,7 +35,7 @@ def grown(tmp_path_factory):
             (seen(pool) / call).mkdir()
             for name in NAMES:
                 (seen(pool) / call / f"old-{name}").touch()
-        pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/new" for n in NODES), "force")
+        add_set(pool, NODES, "new")
         for client in CLIENTS:
             await_bricks(pool, client, 4)
         opened = {call: os.open(seen(pool) / call, os.O_RDONLY) for call in FOLDERS}

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.integration.bare import await_bricks, bricks_away, remount
+from tests.integration.bare import add_set, await_bricks, bricks_away, remount
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.rebalance.moves import REBALANCE, has_ended, run_to_end
@@ -21,12 +21,11 @@ from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
-SECOND_SET = [f"{host(node)}:/data/b" for node in NODES]
-REMOVAL = ("volume", "remove-brick", "data", *SECOND_SET)
+REMOVAL = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/b" for node in NODES))
 
 
 def grow(pool: Pool) -> None:
-    pool.gluster(1, "volume", "add-brick", "data", *SECOND_SET, "force")
+    add_set(pool, NODES, "b")
     await_bricks(pool, CLIENT, 4)
 
 

@@ -8,10 +8,9 @@ from contextlib import ExitStack
 
 import pytest
 
-from tests.integration.bare import await_bricks, slow_disk
+from tests.integration.bare import add_set, await_bricks, slow_disk
 from tests.integration.rebalance.moves import REBALANCE, run_to_end
 from tests.integration.sharing.pools import CLIENTS, shared_volume
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 FILES, USERS, PAGE = 150, 4, 8192
@@ -40,8 +39,7 @@ def test_files_that_are_in_use_move_to_a_new_set(tmp_path):
         with ThreadPoolExecutor(USERS) as threads:
             users = [threads.submit(use, files, seed, has_moved) for seed in range(USERS)]
             try:
-                bricks = (f"{host(node)}:/data/more" for node in (1, 2, 3))
-                pool.gluster(1, "volume", "add-brick", "data", *bricks, "force")
+                add_set(pool, (1, 2, 3), "more")
                 await_bricks(pool, CLIENTS[0], 6)
                 run_to_end(pool, REBALANCE, "force")
             finally:

@@ -16,6 +16,7 @@ import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import (
+    add_set,
     await_bricks,
     await_peers,
     bare,
@@ -27,7 +28,6 @@ from tests.integration.bare import (
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.replica_sets.listings import CLIENT, NAMES, NODES, many, on_set, volume
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
@@ -129,7 +129,7 @@ def test_a_listing_goes_on_if_the_volume_grows_meanwhile(tmp_path: Path) -> None
     """Fails without fuse-sessions.patch. A position names a brick by a number that growth changes."""
     with volume(tmp_path, "a") as pool, os.scandir(many(pool)) as entries:
         first = next(entries)
-        pool.gluster(1, "volume", "add-brick", "data", *(f"{host(node)}:/data/b" for node in NODES), "force")
+        add_set(pool, NODES, "b")
         await_bricks(pool, CLIENT, 4)
         wait_for(
             "the new graph",
