@@ -43,7 +43,7 @@ HEALED_BY_NAME = {"d0", "d1", "d2", "d3", "d" * 255, "d2/f0", "d3/second-name"}
 DAEMON = "cluster.self-heal-daemon"
 
 
-@pytest.fixture(params=["copies", pytest.param("arbiter", marks=pytest.mark.thorough)])
+@pytest.fixture(params=["copies"])
 def pool(tmp_path, request):
     arbiter = request.param == "arbiter"
     with bare(tmp_path, *NODES, CLIENT) as pool:
@@ -100,6 +100,9 @@ def copies(pool, start, new=NEW):
     return [pool.files(node) / "data/brick" / start.name for node in (1, new)]
 
 
+@pytest.mark.parametrize(
+    "pool", ["copies", pytest.param("arbiter", marks=pytest.mark.thorough)], indirect=True
+)
 def test_the_files_arrive_as_they_are_and_without_a_request_each(pool, start):
     a = start(0)
     sizes = [0, 1, 4096, LARGEST]
@@ -196,7 +199,6 @@ def essence(files):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("pool", ["copies"], indirect=True)
 @pytest.mark.parametrize("stale", [1, 3])
 def test_no_file_or_folder_is_taken_from_a_copy_that_has_missed_a_change(pool, start, stale):
     a, names = start(0), [f"f{number}" for number in range(5)]
@@ -221,7 +223,6 @@ def test_no_file_or_folder_is_taken_from_a_copy_that_has_missed_a_change(pool, s
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("pool", ["copies"], indirect=True)
 def test_a_folder_that_changes_while_its_batch_is_under_way_is_healed(pool, start):
     a = start(0)
     plant(a, ["folder"], files=4)
@@ -241,7 +242,6 @@ def test_a_folder_that_changes_while_its_batch_is_under_way_is_healed(pool, star
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("pool", ["copies"], indirect=True)
 @pytest.mark.parametrize("fault", ["power cut", "killed heal daemons"])
 def test_a_refill_that_is_interrupted_loses_nothing(pool, start, fault):
     plant(start(0), [f"d{number}" for number in range(150)])
@@ -265,7 +265,6 @@ def test_a_refill_that_is_interrupted_loses_nothing(pool, start, fault):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("pool", ["copies"], indirect=True)
 def test_only_the_heal_daemon_may_send_a_batch(pool, start):
     start(0).write("f", "text")
     head = os.urandom(16) + struct.pack(">6I", 0o4755, 0, 0, 0, 5, 4)
@@ -276,7 +275,6 @@ def test_only_the_heal_daemon_may_send_a_batch(pool, start):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("pool", ["copies"], indirect=True)
 def test_a_heal_that_failed_is_tried_again_unasked(pool, start):
     a = start(0)
     a.write("f", "old")

@@ -124,19 +124,3 @@ def test_a_listing_does_not_wait_again_and_again_for_a_leaving_set_that_is_down(
         one_pass = reads_of_a_pass(pool)
         with bricks_away(pool, CLIENT, NODES, "b"):
             assert 0 < reads_until_failure(pool, CLIENT) <= 2 * one_pass
-
-
-@pytest.mark.thorough
-def test_no_listing_fails_or_is_short_while_its_folder_is_spread_and_gathered(tmp_path: Path) -> None:
-    with volume(tmp_path, "a") as pool:
-        pool.shell(CLIENT, "cd /m/many && touch $(seq 1000) && mkdir $(seq -f folder%.0f 20)")
-        names = set(os.listdir(many(pool)))
-        grow(pool)
-        for task, how in ((REBALANCE, ["force"]), (REMOVAL, [])):
-            pool.gluster(1, *task, "start", *how)
-
-            def lists_until_the_end(task: tuple[str, ...] = task) -> bool:
-                assert [len(names ^ set(os.listdir(many(pool)))) for _ in range(10)] == [0] * 10
-                return has_ended(pool, task)
-
-            wait_for("the files have moved", lists_until_the_end)

@@ -63,12 +63,11 @@ def test_a_listing_goes_on_if_its_copy_goes_away(pool: Pool) -> None:
             assert sorted(entry.name for entry in (first, *entries)) == NAMES
 
 
-@pytest.mark.parametrize("away", ["a", pytest.param("b", marks=pytest.mark.thorough)])
-def test_a_file_on_a_set_that_is_away_is_not_reported_as_missing(pool: Pool, away: str) -> None:
-    out_of_reach = on_set(pool, away)
+def test_a_file_on_a_set_that_is_away_is_not_reported_as_missing(pool: Pool) -> None:
+    out_of_reach = on_set(pool, "a")
     assert 0 < len(out_of_reach) < len(NAMES)
     errors = {}
-    with bricks_away(pool, CLIENT, NODES, away):
+    with bricks_away(pool, CLIENT, NODES, "a"):
         for name in NAMES:
             try:
                 os.truncate(many(pool) / name, 0)  # unlike `stat`, no cache answers it

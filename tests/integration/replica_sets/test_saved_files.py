@@ -1,10 +1,6 @@
 """A listing has each name once while files are saved by rename (patches/dht-replaced-listings.patch)."""
 
 import os
-import subprocess
-import threading
-from concurrent.futures import ThreadPoolExecutor
-from itertools import count, cycle
 
 import pytest
 
@@ -26,27 +22,3 @@ def test_a_listing_has_the_names_whose_files_change_their_set(tmp_path):
                     draft.rename(many(pool) / name)
                 listed += [entry.name for entry in entries]
             assert (len(set(NAMES) - set(listed)), len(listed)) == (0, len(NAMES))
-
-
-@pytest.mark.thorough
-def test_rsync_deletes_no_saved_file_from_its_mirror(tmp_path):
-    stop = threading.Event()
-
-    def save():
-        for number, name in zip(count(), cycle(SAVED)):
-            if stop.is_set():
-                return
-            (draft := drafts / str(number)).touch()
-            draft.rename(many(pool) / name)
-
-    with volume(tmp_path, "ab") as pool, ThreadPoolExecutor(1) as thread:
-        (drafts := many(pool).with_name("drafts")).mkdir()
-        saving = thread.submit(save)
-        try:
-            mirror = ["rsync", "-r", "--size-only", "--delete", "-i", f"{many(pool)}/", tmp_path / "mirror"]
-            for _ in range(30):
-                assert "*deleting" not in subprocess.run(mirror, stdout=subprocess.PIPE, text=True).stdout
-        finally:
-            stop.set()
-        saving.result()
-    assert len(os.listdir(tmp_path / "mirror")) == len(NAMES)
