@@ -12,3 +12,8 @@ THOROUGH = os.environ.get("THOROUGH") == "1"
 
 def examples(quick: int, thorough: int) -> settings:
     return settings(max_examples=thorough if THOROUGH else quick)
+
+
+def in_search(*cases: object) -> tuple[object, ...]:
+    """Returns the cases only in a search. They vary a test whose other cases take the same code paths."""
+    return cases if THOROUGH else ()

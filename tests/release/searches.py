@@ -14,6 +14,7 @@ from tests.effort import THOROUGH_MINUTES
 from tests.release.parts import OF_PATCHES
 from tests.release.runs import SIDE_BY_SIDE, Run, files
 
+ALL_CASES = {"THOROUGH": "1"}
 CASES_PER_SEED = 10_000
 LIFE_AND_GUARD = files("e2e/life/test_life.py", "e2e/guard/test_guard.py")
 WITH_OWN_SEARCH = ("differential", "fuzz", "overlap", "upstream")
@@ -44,10 +45,12 @@ def searches(seed=1, minutes=10):
         "properties": Run(
             ["tests/stack", "tests/sidecar", "tests/simulation"],
             ("-m", "not lab and not browser", "-n", "auto", "--dist", "worksteal"),
-            {"THOROUGH": "1", "SIMULATION_HISTORIES": "5000", "SIMULATION_SEED": first, "GUARD_SEED": first},
+            {**ALL_CASES, "SIMULATION_HISTORIES": "5000", "SIMULATION_SEED": first, "GUARD_SEED": first},
         ),
         "differential": Run(
-            files("integration/sharing/test_differential.py"), ("-n", "3", "-s"), timed("DIFFERENTIAL")
+            files("integration/sharing/test_differential.py"),
+            ("-n", "3", "-s"),
+            timed("DIFFERENTIAL") | ALL_CASES,
         ),
         "overlap": Run(files("integration/sharing/test_overlap.py"), ("-n", "2", "-s"), timed("OVERLAP")),
         "operator": Run(files("integration/operator"), ("-n", "2", "-rP"), timed("OPERATOR")),
@@ -58,7 +61,7 @@ def searches(seed=1, minutes=10):
             {"STORM_SHARE": f"{seed % 20 + 1}/20", "STORM_LANES": "3"},
         ),
         "guard": Run(files("e2e/guard"), ("-k", "at_random"), {"LAB_HISTORIES": "5", "LAB_SEED": first}),
-        "sanitizer": Run(share(sanitizable, 2), SIDE_BY_SIDE, prepare=sanitizer.environment),
+        "sanitizer": Run(share(sanitizable, 2), SIDE_BY_SIDE, ALL_CASES, prepare=sanitizer.environment),
         "upstream": Run(
             files("upstream"), ("-s", "-k", f"{('default', 'product')[seed % 2]} or each_listed")
         ),
@@ -73,7 +76,7 @@ def searches(seed=1, minutes=10):
                 for folder in share(folders(), 8)
                 for file in files(f"{folder[len('tests/') :]}/test_*.py")
             ],
-            environment={"THOROUGH": "1"},
+            environment=ALL_CASES,
         ),
     }
 

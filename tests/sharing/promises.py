@@ -218,15 +218,8 @@ def assert_many_readers_follow_logs(start, call, logs, local_lines=100):
 
 
 class BusyLogs:
-    @pytest.mark.parametrize(
-        ("call", "logs"),
-        [
-            ("chmod", 4),
-            *(pytest.param(call, 30, marks=pytest.mark.thorough) for call in ("stat", "chmod", "link")),
-        ],
-    )
-    def test_many_readers_of_one_machine_follow_a_log(self, start, call, logs):
-        assert_many_readers_follow_logs(start, call, logs)
+    def test_many_readers_of_one_machine_follow_a_log(self, start):
+        assert_many_readers_follow_logs(start, "chmod", logs=4)
 
     def test_the_longest_promised_append_lands_in_one_piece(self, start):
         a, b, size = start(0), start(1), 1020 * 1024

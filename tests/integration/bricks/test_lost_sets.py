@@ -15,6 +15,7 @@ from gluster_sidecar.csi.claims.records import Record
 from gluster_sidecar.csi.claims.store import Store
 
 from tests import files
+from tests.effort import in_search
 from tests.integration.command import allow_operations, kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
@@ -149,7 +150,9 @@ def test_all_that_the_other_set_has_is_usable_again(pool):
     await_alike(pool)
 
 
-@pytest.mark.parametrize("pool", [2, 3], ids=["all disks", "the arbiter is left"], indirect=True)
+@pytest.mark.parametrize(
+    "pool", [*in_search(2), 3], ids={2: "all disks", 3: "the arbiter is left"}.get, indirect=True
+)
 def test_the_only_set_begins_empty_and_a_disk_that_returns_keeps_its_files(pool):
     switch_off(pool, 1, 2)
     return_blank(pool, 1, 2)

@@ -4,6 +4,7 @@ import pytest
 from gluster_sidecar.contract.third_copy import OPTION, Phase
 from gluster_sidecar.contract.witnesses import FIRST_WITNESS as WITNESS
 
+from tests.effort import in_search
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
 from tests.integration.observations import MOUNT, SUM, all_well, bricks, come_back, fill, starts
@@ -28,7 +29,7 @@ def await_phase(pool, phase):
     wait_for(phase, lambda: f"{OPTION}: {phase}" in pool.gluster(1, "volume", "info") and 3 in bricks(pool))
 
 
-@pytest.mark.parametrize("kind", ["full", pytest.param("arbiter", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("kind", ["full", *in_search(pytest.param("arbiter", marks=pytest.mark.thorough))])
 def test_no_client_writes_past_the_third_copy(pool, kind):
     pool.shell(2, MOUNT + LATE)
     with applications([pool.enter(1), pool.enter(2)], "/run/t/app") as start:
@@ -69,7 +70,7 @@ def test_no_client_that_knows_the_witness_writes_past_the_copy_that_takes_its_pl
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("node", [1, 3], ids=["the leader", "the new node"])
+@pytest.mark.parametrize("node", [1, *in_search(3)], ids={1: "the leader", 3: "the new node"}.get)
 def test_a_power_cut_during_the_command_loses_nothing(pool, node):
     before = pool.shell(1, SUM)
     pool.want(1, 2, 3, third_copy="full")

@@ -12,6 +12,7 @@ import pytest
 from gluster_sidecar.common.gluster.pending_index import DIRTY
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
+from tests.effort import in_search
 from tests.integration.bare import await_bricks, bricks_away, heal, mount
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import (
@@ -37,9 +38,11 @@ MOST_NAMES = 10_000
 """That one client may create while another waits."""
 CLOSE = ("close", None)
 UNPACKED = (0o644, 30, 40, 2000, "text")
+TWO_SETS = pytest.param("2x2", marks=pytest.mark.thorough)
+across_sets = pytest.mark.parametrize("layout", ["1x3", TWO_SETS], indirect=True)
 
 
-@pytest.fixture(scope="module", params=["1x3", pytest.param("2x2", marks=pytest.mark.thorough)])
+@pytest.fixture(scope="module", params=["1x3", *in_search(TWO_SETS)])
 def layout(request):
     return request.param
 
@@ -108,6 +111,7 @@ def test_a_change_after_the_close_takes_no_lock(pool, a):
     assert_repeatable("the locks are few", are_few)
 
 
+@across_sets
 def test_the_maker_of_a_folder_knows_which_names_it_lacks(pool, a):
     def are_few():
         [folder] = new_names(1)
@@ -117,6 +121,7 @@ def test_the_maker_of_a_folder_knows_which_names_it_lacks(pool, a):
     assert_repeatable("the lookups are few", are_few)
 
 
+@across_sets
 def test_the_maker_of_a_folder_finds_what_another_machine_puts_there(a, start):
     b = start(1)
     for name in NAMES[:10]:
@@ -150,6 +155,7 @@ def test_the_maker_of_a_file_does_not_ask_about_it_later(pool, a):
     ],
     ids=["close", "fsync", "unlock", "rename", "link", "listing", "narrower mode"],
 )
+@across_sets
 def test_all_copies_have_the_attributes_when_a_call_returns(pool, a, copies, step, mode):
     client = int(pool.shell(A, f"echo {CLIENT}"))
     try:
@@ -183,6 +189,7 @@ def test_a_creator_that_never_pauses_gives_way(a, start, step):
     assert a.call("listdir") == []
 
 
+@across_sets
 def test_the_holder_of_a_folder_that_never_pauses_gives_way(a, start):
     b = start(1)
     for name in NAMES[:4]:
@@ -193,6 +200,7 @@ def test_the_holder_of_a_folder_that_never_pauses_gives_way(a, start):
         assert a.end() < MOST_NAMES
 
 
+@across_sets
 def test_no_lock_and_no_mark_stays(pool, nodes, a):
     a.each([("unpack", name, ("rename", name, f"{name}-new"), ("mkdir", name)) for name in NAMES[:20]])
     wait_for("no mark", lambda: not marked(pool, nodes))

@@ -12,6 +12,7 @@ from gluster_sidecar.common.system import libc
 from gluster_sidecar.storage_node.daemon.checksums.findings import State
 from gluster_sidecar.storage_node.daemon.checksums.store import Store
 
+from tests.effort import THOROUGH
 from tests.integration import bare
 from tests.integration.checksums.sealed import CLIENT, LARGE, SMALL, running
 from tests.integration.commands import wait_for
@@ -104,7 +105,7 @@ def test_no_change_looks_like_damage(volume, size, tmp_path):
     """Without the second copy, a false alarm would be an error."""
     chance, name = random.Random(size), f"changed-{size}"
     (local := tmp_path / name).write_bytes(volume.write(name, size))
-    for _ in range(4):
+    for _ in range(4 if THOROUGH else 2):
         volume.heal()
         wait_for(
             "it is sealed",

@@ -187,7 +187,7 @@ def test_a_copy_whose_controller_dies_at_any_step_is_completed_by_the_next(claim
     claims.pool.shell(A, f"cd {claims.inside(claim)}; mkdir a; echo one > a/one; ln a/one two")
     source = claim if kind == "snapshot" else claims.snapshot(claim)
     expected, root = described(claims.path(claim, B)), claims.provisioner.store.root
-    for step in range(1, 200):
+    for step in range(1, 200, 1 if THOROUGH else 3):
         asked = wanted(SIZE, is_snapshot=kind == "snapshot", source=source.id)
         work = partial(created, claims.provisioner, asked)
         died = dies_at(step, work)

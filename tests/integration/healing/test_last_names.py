@@ -9,17 +9,20 @@ from gluster_sidecar.common.gluster.pending_index import DIRTY
 from gluster_sidecar.storage_node.daemon.blame import blame
 from gluster_sidecar.storage_node.daemon.dirty_marking import FILE, FOLDER
 
+from tests.effort import in_search
 from tests.integration.bare import bare, become_peers, heal, mount, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.writer import copy_of
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 CLIENT = 4
+COPIES = {"three copies": (1, 2, 3), "two copies": (1, 2)}
+also_on_two = pytest.mark.parametrize("nodes", COPIES, indirect=True)
 
 
-@pytest.fixture(scope="module", params=[(1, 2), (1, 2, 3)], ids=["two copies", "three copies"])
+@pytest.fixture(scope="module", params=["three copies", *in_search("two copies")])
 def nodes(request):
-    return request.param
+    return COPIES[request.param]
 
 
 @pytest.fixture(scope="module")
@@ -102,6 +105,7 @@ def heal_both_ways(pool, nodes, top, first="old"):
 
 @pytest.mark.parametrize(("first", "last"), [("old", "new"), ("new", "old")])
 @pytest.mark.parametrize("file", ["moved", "moved/file"], ids=["file", "folder"])
+@also_on_two
 def test_what_only_one_copy_has_moved_keeps_a_name(pool, nodes, top, file, first, last):
     pool.shell(CLIENT, f"cd /m/{top}/old; mkdir -p $(dirname {file}); printf synced > {file}")
     move_on_one_copy(pool, f"{top}/old/moved", f"{top}/new/moved")
@@ -117,6 +121,7 @@ def test_it_gets_another_name_if_the_source_has_a_file_there(pool, nodes, top):
     assert contents(pool, nodes, top) == {"new/file": "replaced", f"new/file.recovered-{gfid}": "moved"}
 
 
+@also_on_two
 def test_a_file_that_the_source_has_deleted_stays_deleted(pool, nodes, top):
     pool.shell(CLIENT, f"printf deleted > /m/{top}/old/file")
     remove_on_one_copy(pool, f"{top}/old/file")

@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
+from tests.effort import THOROUGH, in_search
 from tests.integration.bare import await_bricks, bare, heal, remount, set_options, slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
@@ -65,7 +66,7 @@ def described(folder: Path) -> dict[str, tuple[object, ...]]:
     }
 
 
-@pytest.mark.parametrize("kind", ["3 arbiter 1", pytest.param("2", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("kind", ["3 arbiter 1", *in_search(pytest.param("2", marks=pytest.mark.thorough))])
 def test_small_files_move_whole_and_with_few_requests(tmp_path: Path, kind: str) -> None:
     copies = range(int(kind[0]))
     staying, leaving = ([f"{host(1)}:/data/{one}{copy}" for copy in copies] for one in "ab")
@@ -109,7 +110,7 @@ def test_small_files_move_whole_and_with_few_requests(tmp_path: Path, kind: str)
 @pytest.mark.thorough
 def test_files_that_are_in_use_lose_nothing(tmp_path: Path) -> None:
     """Two machines append to files and read them, while a shrink and a growth move them without rests."""
-    names, stop = [str(number) for number in range(1000)], threading.Event()
+    names, stop = [str(number) for number in range(1000 if THOROUGH else 300)], threading.Event()
 
     def use(folder: Path) -> Counter[str]:
         appended = Counter[str]()

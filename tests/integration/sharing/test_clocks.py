@@ -9,6 +9,7 @@ import pytest
 from gluster_sidecar.common.gluster.file_times import XATTR
 from gluster_sidecar.contract.volume_options import PROFILES
 
+from tests.effort import THOROUGH
 from tests.integration.bare import await_bricks, bricks_away, remount
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import CLIENTS, requests, shared_volume, start
@@ -117,7 +118,7 @@ def test_each_change_is_later_than_the_other_machines_last(pool, start, wrong):
         assert all(after[kind] > before[kind] for kind in kinds), (command, before, after)
 
 
-@pytest.mark.parametrize("wrong", WRONG)
+@pytest.mark.parametrize("wrong", WRONG if THOROUGH else ["a client 2 s behind", "all differ"])
 def test_files_are_dated_in_the_order_of_their_writes(pool, start, wrong):
     writers = start(0), start(1)
     for number in range(40):

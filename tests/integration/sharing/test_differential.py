@@ -6,6 +6,7 @@ tests/differential/allowed.py has the exceptions.
 import pytest
 
 from tests.differential.runs import differences_beside_events
+from tests.effort import in_search
 from tests.integration.claims.provisioned import claims_on
 from tests.integration.sharing.pools import LAYOUTS
 
@@ -16,8 +17,10 @@ pytestmark = pytest.mark.lab
     ("layout", "arbiter", "seed"),
     [
         pytest.param("1x3", False, 1, id="1x3"),
-        pytest.param("2x2", False, 1001, id="2x2", marks=pytest.mark.thorough),
-        pytest.param("1x3", True, 2001, id="witness", marks=pytest.mark.thorough),
+        *in_search(
+            pytest.param("2x2", False, 1001, id="2x2", marks=pytest.mark.thorough),
+            pytest.param("1x3", True, 2001, id="witness", marks=pytest.mark.thorough),
+        ),
     ],
 )
 def test_random_calls_give_what_they_give_on_ext4(tmp_path, layout, arbiter, seed):

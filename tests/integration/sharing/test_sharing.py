@@ -7,16 +7,19 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from gluster_sidecar.contract.volume_options import PROFILES
 
+from tests.effort import in_search
 from tests.integration.bare import slow_disk
 from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
-from tests.sharing.promises import BusyLogs, Promises
+from tests.sharing.promises import BusyLogs, Promises, assert_many_readers_follow_logs
 
 pytestmark = [pytest.mark.lab]
 STACKS = [
     "1x3 general",
-    pytest.param("2x2 general", marks=pytest.mark.thorough),
+    *in_search(pytest.param("2x2 general", marks=pytest.mark.thorough)),
     pytest.param("2x2 small-files", marks=pytest.mark.thorough),
 ]
+on_one_stack = pytest.mark.parametrize("pool", [STACKS[0], *in_search(*STACKS[1:])], indirect=True)
+"""For long races between the kernel and the client."""
 
 
 @pytest.fixture(scope="module", params=STACKS)
@@ -36,6 +39,13 @@ def start(pool):
 
 class TestPromises(Promises, BusyLogs):
     pass
+
+
+@pytest.mark.thorough
+@on_one_stack
+@pytest.mark.parametrize("call", ["stat", "chmod", "link"])
+def test_many_readers_follow_many_logs(start, call):
+    assert_many_readers_follow_logs(start, call, logs=30)
 
 
 def assert_exact_copies_of_shortened_logs(start):
@@ -63,6 +73,7 @@ def assert_exact_copies_of_shortened_logs(start):
 
 
 @pytest.mark.thorough
+@on_one_stack
 def test_sendfile_copies_logs_exactly_while_another_machine_shortens_them(start):
     assert_exact_copies_of_shortened_logs(start)
 
