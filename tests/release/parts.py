@@ -8,7 +8,15 @@ from tests.release.runs import ON_REAL_PARTS, SIDE_BY_SIDE, Run
 from tests.sidecar.cli.page import chromium
 
 SHARES_OF_PATCHES = 3
-OF_PATCHES = sorted({re.split(r",\s+", patch.field("Test"))[0] for patch in series.read()})
+LONG = re.compile(
+    r"test_(crowd|data|differential|encryption|handover|interrupted_renames|lost_sets|moved_attributes"
+    r"|refill|sharing|spread|third_copy)\.py"
+)
+"""The longest files. They come first, so each share gets as many, and none ends on one."""
+OF_PATCHES = sorted(
+    {re.split(r",\s+", patch.field("Test"))[0] for patch in series.read()},
+    key=lambda file: (not LONG.search(file), file),
+)
 """The first file in each patch's header. It runs whole, because the header names no single test."""
 
 
@@ -26,7 +34,9 @@ PARTS = {
     "simulation": Run(["tests/simulation"], ("-n", "auto", "--dist", "worksteal")),
     "browser": Run(["tests/sidecar/cli/page"], ("-m", "browser"), prepare=install_chromium),
     **{
-        f"patches-{share + 1}": Run(OF_PATCHES[share::SHARES_OF_PATCHES], SIDE_BY_SIDE)
+        f"patches-{share + 1}": Run(
+            OF_PATCHES[share::SHARES_OF_PATCHES], (*SIDE_BY_SIDE, "--no-loadscope-reorder")
+        )
         for share in range(SHARES_OF_PATCHES)
     },
     "components": Run(
