@@ -17,12 +17,13 @@ import logging
 import secrets
 import threading
 import time
+from collections import deque
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.common.model import Unclean
-from gluster_sidecar.common.system import clock_skew
+from gluster_sidecar.common.system import clock, clock_skew
 from gluster_sidecar.common.system.atomic import atomic_write
 from gluster_sidecar.common.system.run_files import LIFE_FILE, RANKED_FILE, SKEW_FILE, put
 from gluster_sidecar.errors import SidecarError
@@ -33,6 +34,8 @@ log = logging.getLogger(__name__)
 
 EVERY_SECONDS: Final = 5
 """Linux tells a FUSE client of no `syncfs`, so only this gets such a caller's files onto the disks."""
+JUMP_NOTES: Final = 24
+"""So many notes ignore a forward jump of the clock. By then the sidecar has said whether it was wrong."""
 NOTE: Final = "gluster-durable.json"
 """A file at the root of the disk."""
 SLOW_CLOCK_NOTE: Final = "gluster-slow-clock.json"
@@ -68,6 +71,7 @@ class Checkpointer:
     ranked_file: Path = Path(RANKED_FILE)
     skew_file: Path = Path(SKEW_FILE)
     _syncs: bool = field(default=False, init=False)
+    _boot_times: deque[float] = field(default_factory=lambda: deque(maxlen=JUMP_NOTES), init=False)
 
     def unclean(self) -> Unclean | None:
         """Returns since when changes may be missing on this disk; None after a clean stop or if it is new."""
@@ -133,7 +137,8 @@ class Checkpointer:
         means that all writers have stopped. Raises SidecarError or OSError."""
         now, skew = time.time(), clock_skew.read(self.skew_file)  # noqa: TID251
         # Other Kubernetes nodes search from this time, so it must not be later than the true one.
-        until = now - skew.ahead
+        self._boot_times.append(now - skew.ahead - (uptime := clock.now()))
+        until = min(self._boot_times) + uptime
         sync(self.disk)
         if skew.behind:
             behind = seconds_behind(self.disk, self.skew_file, since=0)

@@ -36,3 +36,11 @@ def test_an_error_widens_no_search_for_much_later_changes(disk):
 def test_a_damaged_note_makes_all_changes_recent(disk):
     (disk / SLOW_CLOCK_NOTE).write_text("{")
     assert seconds_behind(disk, disk / "first", NOW) == NOW
+
+
+def test_a_jump_that_the_sidecar_has_not_seen_dates_no_sync_too_late(disk, monkeypatch):
+    checkpointer = Checkpointer(disk, "first", skew_file=disk / "skew")
+    for now in (NOW, NOW + DAY):
+        monkeypatch.setattr(time, "time", lambda now=now: now)
+        checkpointer.note()
+    assert NOW <= Checkpointer(disk, "second").unclean().since < NOW + DAY / 2
