@@ -40,6 +40,7 @@ PARTS: Final[dict[str, Callable[[Say], None]]] = {
     "requests": requests.report,
     "round-trips": round_trips.report,
     "sets": sets.report,
+    "two-sets": sets.report_programs,
     "encryption": encrypted,
     "checksums": sealed,
     "checksum-passes": checksums.passes,

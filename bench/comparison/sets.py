@@ -1,15 +1,17 @@
-"""Measures how ours and stock GlusterFS change with the number of replica sets (`make bench`, `sets`)."""
+"""Measures how ours and stock GlusterFS change with the number of replica sets (`sets`, `two-sets`)."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping
+from statistics import geometric_mean
 from typing import Final
 
 from bench.comparison import delay, single_changes, tables, turns
 from bench.comparison.systems import Mounts, gluster
 from bench.comparison.turns import PYTHON, Player, Size
-from bench.comparison.workloads import OPERATIONS
+from bench.comparison.workloads import ALL_PROGRAMS, OPERATIONS
+from lab import rootfs
 
 SETS: Final = (1, 2, 4)
 COPIES: Final = 2
@@ -20,6 +22,7 @@ ELSEWHERE: Final = (*NAMES, "chmod")
 """The operations of the other volumes. In the full run, chmod fills the caches before rename, so it does
 here too."""
 SIZE: Final = Size(files=300, mebibytes=128, tree_files=1, rounds=3)
+PROGRAMS_SIZE: Final = Size(files=200, mebibytes=0, tree_files=200, rounds=3)
 ROUND_TRIPS_SECONDS: Final = (0.001, 0.004)
 """With longer ones a folder's lock is idle for too long to be kept, and the two times count different
 steps."""
@@ -52,6 +55,21 @@ def report(say: Callable[[str], None], size: Size = SIZE, changes: int = CHANGES
     short, long = (f"{1000 * seconds:.0f}" for seconds in ROUND_TRIPS_SECONDS)
     say(f"From the mean time of {changes} operations with round trips of {short} ms and of {long} ms:\n")
     say(tables.by_layout("serial round trips", waits, NAMES, decimals=1))
+
+
+def report_programs(say: Callable[[str], None], size: Size = PROGRAMS_SIZE) -> None:
+    """Compares ours on two sets with one. Raises LabError."""
+    with (
+        turns.load_of(size, ALL_PROGRAMS) as load,
+        gluster.Ours.running(rootfs.image(), tuple(range(1, 2 * COPIES + 1))) as pool,
+    ):
+        players = {_layout(sets): Player(pool.volume(sets, COPIES)) for sets in (1, 2)}
+        turns.play(load, list(players.values()))
+    one, two = (player.medians() for player in players.values())
+    ratios = {row: two[row] / one[row] for row in load.rows}
+    rows = [[row, f"{one[row]:,.0f}", f"{two[row]:,.0f}", f"{ratios[row]:.2f}"] for row in ratios]
+    rows.append(["geometric mean", "", "", f"{geometric_mean(ratios.values()):.2f}"])
+    say(tables.markdown([f"files a second, in a tree of {size.tree_files}", *players, "ratio"], rows))
 
 
 def _layout(sets: int) -> str:
