@@ -23,9 +23,10 @@
 #define LATE (500 * MILLISECOND)
 /* A brick's term, less the time in which the kernel applies an answer. */
 #define WATCH_TERM (GF_RECALL_MS * MILLISECOND - SLACK / 2)
-/* A brick has a queue if two answers in a row take this much longer than its
- * fastest. That one is slowly forgotten, since the network can change. */
-#define QUEUE_DELAY (MILLISECOND / 2)
+/* A brick has a queue if two answers in a row take this much longer than 1.5
+ * times its calmest mean. A mean includes the network's jitter. It is slowly
+ * forgotten, since the network can change. */
+#define QUEUE_DELAY (3 * MILLISECOND / 10)
 #define DRIFT (MILLISECOND / 100)
 #define PLACES 65536
 /* A place has a time in units of about a quarter of a second. */
@@ -37,8 +38,10 @@ typedef struct {
     uint64_t names_position;
     uint64_t grantee;
     gf_boolean_t is_down;
-    uint64_t fastest; /* answer; 0 before the first */
-    gf_boolean_t was_slow;
+    /* The times of its answers, and 0 before the first: */
+    uint64_t latest;
+    uint64_t usual;   /* a moving mean */
+    uint64_t calmest; /* the least of those */
 } fuse_brick_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -128,13 +131,15 @@ __fuse_news_read_names(fuse_brick_t *brick, dict_t *reply)
 static void
 __fuse_news_read_load(fuse_brick_t *brick, dict_t *reply, uint64_t duration)
 {
-    gf_boolean_t was_slow = brick->was_slow;
+    uint64_t sustained = min(duration, brick->latest);
+    uint64_t tolerated = 0;
     uint32_t count = 0;
 
-    brick->fastest = brick->fastest ? min(brick->fastest + DRIFT, duration)
-                                    : duration;
-    brick->was_slow = duration > brick->fastest + QUEUE_DELAY;
-    so_far.met_queue |= was_slow && brick->was_slow;
+    brick->latest = duration;
+    brick->usual = brick->usual ? (3 * brick->usual + duration) / 4 : duration;
+    brick->calmest = min((brick->calmest ?: duration) + DRIFT, brick->usual);
+    tolerated = brick->calmest * 3 / 2 + QUEUE_DELAY;
+    so_far.load = max(so_far.load, 100 * sustained / tolerated);
     if (!dict_get_uint32(reply, GF_ACTIVE, &count))
         so_far.active_scopes = max(so_far.active_scopes, count);
 }

@@ -11,7 +11,7 @@
  *
  * Queues form anywhere: in the client, the sockets, a brick's threads or the
  * processors. None of these knows claims, so the requests wait here instead. A
- * claim's window is the number that may run at once. It is halved while the
+ * claim's window is the number that may run at once. It shrinks while the
  * rounds of news take longer than usual, and grows again while they do not,
  * like TCP's. The busy claim pays for that: see docs/performance.md.
  *
@@ -25,6 +25,8 @@
 #include "fuse-coherence.h"
 
 #define TICK (100 * MILLISECOND)
+/* A window shrinks by the load of a round, up to this many percent. */
+#define MOST_LOAD 400
 /* A window grows after so many rounds without a queue. */
 #define CALM_ROUNDS 8
 /* It also grows if it has made its claim this many times slower. The queue is
@@ -34,6 +36,7 @@
  * this much also has a queue while one of its requests takes this long. */
 #define MANY_BYTES (8 * GF_UNIT_MB)
 #define DISK_DELAY (50 * MILLISECOND)
+#define DISK_LOAD 200
 /* A request may wait for one that has no turn yet, or for a dead brick. So its
  * turn ends after this time. */
 #define TURN_TIME (250 * MILLISECOND)
@@ -223,7 +226,9 @@ __fuse_fills_disk(fuse_turns_t *turns, uint64_t now)
 static void
 __fuse_steer(fuse_turns_t *turns, fuse_news_t *news, uint64_t now)
 {
-    gf_boolean_t has_queue = news->met_queue || __fuse_fills_disk(turns, now);
+    uint64_t load = max(news->load,
+                        __fuse_fills_disk(turns, now) ? DISK_LOAD : 0);
+    gf_boolean_t has_queue = load > 100;
     uint64_t rate = turns->ended * GF_SEC_IN_NS / (now - steered_at + 1);
     gf_boolean_t is_starved = _gf_false;
 
@@ -235,7 +240,7 @@ __fuse_steer(fuse_turns_t *turns, fuse_news_t *news, uint64_t now)
     turns->calm_rounds = has_queue ? 0 : turns->calm_rounds + 1;
     if (has_queue && !is_starved && turns->peak > 1) {
         turns->window = min(turns->window ?: INT_MAX, turns->peak);
-        turns->window = max(turns->window / 2, 1);
+        turns->window = max(turns->window * 100 / min(load, MOST_LOAD), 1);
         turns->filled_at = now;
     } else if (turns->window && turns->peak >= turns->window &&
                (is_starved || turns->calm_rounds >= CALM_ROUNDS)) {
@@ -262,8 +267,8 @@ __fuse_review_windows(fuse_news_t *news, uint64_t now)
         if (is_new)
             __fuse_steer(turns, news, now);
         /* A brick that hangs is no queue. */
-        if (!is_shared || news->are_late || news->are_unknown ||
-            now > turns->filled_at + WINDOW_TIME)
+        if (!is_shared || now > news->heard + WINDOW_TIME ||
+            news->are_unknown || now > turns->filled_at + WINDOW_TIME)
             turns->window = 0;
     }
     if (is_new) {
