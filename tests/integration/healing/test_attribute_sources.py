@@ -49,6 +49,18 @@ def test_the_time_of_a_write_stays(pool, kind, cause):
     assert os.stat(pool.files(CLIENT) / "m" / name).st_mtime_ns == written > 2000 * 10**9
 
 
+def test_an_older_time_stays_if_one_copy_has_missed_neither_it_nor_the_write(tmp_path):
+    with shared_volume(tmp_path, "1x3", {"cluster.self-heal-daemon": "off"}) as pool:
+        pool.shell(CLIENT, "cd /m; touch $(seq 10)")
+        for node, change in ((2, "echo new | tee -a"), (1, "touch -d @1000")):
+            with bricks_away(pool, CLIENT, [node], "brick"):
+                pool.shell(CLIENT, f"cd /m; {change} $(seq 10)")
+        pool.gluster(1, "volume", "heal", "data", "enable")
+        heal(pool, 1, 2, 3)
+        remount(pool, CLIENT, bricks=3)
+        assert set(pool.shell(CLIENT, "cd /m; stat -c %Y $(seq 10)").split()) == {"1000"}
+
+
 def append(file, stop):
     while not stop.wait(0.01):
         with file.open("ab", buffering=0) as opened:

@@ -1,8 +1,9 @@
-"""A name that a heal has hidden counts as no link (afr-hidden-links.patch)."""
+"""Link counts are right although the copies disagree (afr-hidden-links.patch)."""
 
 import pytest
+from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
-from tests.integration.bare import remount
+from tests.integration.bare import bricks_away, remount
 from tests.integration.sharing.pools import CLIENTS, shared_volume
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -18,6 +19,17 @@ def test_a_name_that_awaits_the_sweep_counts_as_no_link(tmp_path):
             brick = pool.files(node) / "data/brick"
             (brick / f".glusterfs/hidden-{name}").hardlink_to(brick / name)
         remount(pool, CLIENT, bricks=len(NODES))
+        assert set(pool.shell(CLIENT, "find /m -type f -printf '%n '").split()) == {"1"}
         for change in ("true", "chmod 600"):
             counts = pool.shell(CLIENT, f"cd /m; {change} {' '.join(files)}; stat -c %h {' '.join(files)}")
             assert set(counts.split()) == {"1"}
+
+
+def test_a_copy_that_has_missed_a_link_is_not_asked_although_it_blames_others(tmp_path):
+    with shared_volume(tmp_path, "1x3", {"cluster.self-heal-daemon": "off"}) as pool:
+        pool.shell(CLIENT, "cd /m; touch other $(seq 10)")
+        with bricks_away(pool, CLIENT, [3], "brick"):
+            pool.shell(CLIENT, "cd /m; for name in $(seq 10); do ln $name link-$name; done")
+            blame(str(pool.files(3) / "data/brick"), "/other", LACKS["attributes"], ["data-client-0"])
+        remount(pool, CLIENT, bricks=len(NODES))
+        assert set(pool.shell(CLIENT, "cd /m; stat -c %h $(seq 10)").split()) == {"2"}

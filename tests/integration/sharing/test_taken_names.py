@@ -1,11 +1,13 @@
 """No open finds a name that its own machine is taking away, once another machine has missed that name."""
 
 import os
+from functools import partial
 
 import pytest
 
 from tests.integration.bare import slow_disk
-from tests.integration.sharing.pools import CLIENTS, shared_volume
+from tests.integration.commands import wait_for
+from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
 from tests.sharing.remote import PROGRAMS, Remote
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -69,3 +71,22 @@ def test_an_open_does_not_find_what_another_machine_has_missed(pool, change, fla
     finally:
         a.stop()
         b.stop()
+
+
+def is_stored(pool, name, text):
+    return text in "".join(pool.shell(node, f"cat /data/brick/{name} || true") for node in (1, 3))
+
+
+def test_an_open_finds_no_replaced_file_that_its_set_has_yet_to_remove(tmp_path):
+    """Each turn has other names, so some have the old file away from the set of its name."""
+    with shared_volume(tmp_path, "2x2", slow_disk("unlink", DELAY)) as pool, applications(pool) as start:
+        renamer, here, there = start(0), start(0), start(1)
+        for turn in range(16):
+            old, new, name = (f"{part}-{turn}" for part in ("old", "new", "name"))
+            for text in (old, new):
+                renamer.write(text, text)
+            renamer.call("rename", old, name)
+            renamer.begin("call", "rename", new, name)
+            wait_for("a set has the new file", partial(is_stored, pool, f"{start.name}/{name}", new))
+            assert (there.read(name), here.read(name)) != (new, old)
+            renamer.end()

@@ -71,7 +71,31 @@ afr_has_seen_more(struct afr_reply *one, struct afr_reply *other)
             afr_dirty_in(one) / RANK > afr_dirty_in(other) / RANK);
 }
 
-/* Returns the readable copies of the highest rank as bits, or 0 without one. */
+/* While the dead client's lock lasts, nobody can give a rank. Returns as bits
+ * the readable copies that will get it, or 0 if no write is under way. */
+static uint64_t
+afr_foremost_copies(afr_private_t *priv, struct afr_reply *replies,
+                    unsigned char *readable)
+{
+    uint64_t foremost = 0;
+    int best = -1;
+
+    for (int i = 0; i < min(priv->child_count, 64); i++) {
+        if (!readable[i] || AFR_IS_ARBITER_BRICK(priv, i))
+            continue;
+        if (afr_dirty_in(&replies[i]) <= 0)
+            return 0;
+        if (best < 0 || afr_has_seen_more(&replies[i], &replies[best])) {
+            best = i;
+            foremost = 0;
+        }
+        if (!afr_has_seen_more(&replies[best], &replies[i]))
+            foremost |= 1ULL << i;
+    }
+    return foremost;
+}
+
+/* Returns as bits the readable copies of the highest rank, or 0 for any. */
 uint64_t
 afr_chosen_copies(afr_private_t *priv, struct afr_reply *replies,
                   unsigned char *readable)
@@ -87,7 +111,7 @@ afr_chosen_copies(afr_private_t *priv, struct afr_reply *replies,
             highest = rank;
         }
     }
-    return chosen;
+    return chosen ?: afr_foremost_copies(priv, replies, readable);
 }
 
 /* Returns by how many ranks the copy `best` must rise, or 0 if no write is

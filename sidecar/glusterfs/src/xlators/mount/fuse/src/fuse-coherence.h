@@ -25,7 +25,7 @@ typedef struct {
     uint64_t heard; /* the bricks have reported all changes before this */
     gf_boolean_t from_all; /* and none was down */
     /* Of that round: */
-    gf_boolean_t met_queue;
+    uint64_t load; /* the slowest brick's, in percent; over 100 is a queue */
     uint32_t active_scopes; /* the most that one brick knew */
     gf_boolean_t are_late;
     gf_boolean_t are_unknown; /* to a stock brick, as in an import */
@@ -279,6 +279,8 @@ void
 fuse_begin_taking(fuse_state_t *state);
 void
 fuse_end_taking(fuse_state_t *state, gf_boolean_t is_taken);
+void
+fuse_forget_taken_file(fuse_state_t *state);
 gf_boolean_t
 fuse_checks_taken_name(fuse_state_t *state);
 gf_boolean_t

@@ -74,6 +74,14 @@ fuse_was_refused(uint32_t thread, uint64_t since, gf_boolean_t is_final)
     return was_refused;
 }
 
+static void
+fuse_send_stale(fuse_state_t *state)
+{
+    fuse_expect_retry(state->this, state->finh);
+    send_fuse_err(state->this, state->finh, ESTALE);
+    free_fuse_state(state);
+}
+
 /* -- the path of a request */
 
 static gf_boolean_t
@@ -228,6 +236,26 @@ fuse_end_taking(fuse_state_t *state, gf_boolean_t is_taken)
     fuse_note_taken_name(state, &state->loc2, until);
 }
 
+/* For a lookup. DHT asks for a known file only on its own set, where it keeps
+ * a name that a rename has already given away on the set of that name. */
+void
+fuse_forget_taken_file(fuse_state_t *state)
+{
+    gf_boolean_t is_taken = _gf_false;
+
+    if (!state->loc.parent || !state->loc.inode)
+        return;
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        is_taken = node->taking.until == UINT64_MAX;
+    }
+    if (is_taken) {
+        inode_unref(state->loc.inode);
+        state->loc.inode = NULL;
+        gf_uuid_clear(state->loc.gfid);
+    }
+}
+
 static void
 fuse_judge_open(fuse_state_t *state)
 {
@@ -239,8 +267,7 @@ fuse_judge_open(fuse_state_t *state)
         return;
     }
     fuse_note_refusal(state->finh->pid);
-    send_fuse_err(state->this, state->finh, ESTALE);
-    free_fuse_state(state);
+    fuse_send_stale(state);
 }
 
 /* For an open. Returns true if it has taken the request over, to refuse or
@@ -276,14 +303,6 @@ gf_boolean_t
 fuse_has_news(fuse_state_t *state)
 {
     return fuse_news_are_from(state->this, state->wait.since);
-}
-
-static void
-fuse_send_stale(fuse_state_t *state)
-{
-    fuse_expect_retry(state->this, state->finh);
-    send_fuse_err(state->this, state->finh, ESTALE);
-    free_fuse_state(state);
 }
 
 static void
