@@ -1,4 +1,4 @@
-"""A writer that outlives a power cut of all copies learns of it at its next fsync (unsynced-changes.patch)."""
+"""A writer that outlives a power cut of all copies learns of it by fsync (unsynced-changes.patch)."""
 
 import errno
 import os
@@ -37,7 +37,8 @@ def failed_syncs(top):
         try:
             os.fsync(file)
         except OSError as error:
-            assert error.errno == errno.EIO
+            if error.errno != errno.EIO:
+                raise
             failed.add(name)
         finally:
             os.close(file)
