@@ -20,7 +20,7 @@ from tests.integration.rebalance.move_steps import movers_on, signal_movers
 from tests.integration.rebalance.moves import REBALANCE, is_link_file, run_to_end
 from tests.simulation.pool import host
 
-KINDS = ("quiet", "crash", "snapshot", "hand-over", "option", "brick", "resize", "resize")
+KINDS = ("frozen", "crash", "snapshot", "hand-over", "option", "brick", "resize", "resize")
 """One round. A resize is a growth of one replica set to two, or a shrink of two to one."""
 OPTIONS = (
     PROFILES["small-files"],
@@ -33,6 +33,8 @@ OPTIONS = (
 STEPS_BETWEEN = 10
 CRASHES = 3
 PAUSE_SECONDS, POLL_SECONDS = 1, 0.002
+FROZEN_SECONDS = 3
+"""Longer than the bricks wait for the holder of a read grant."""
 MOVING = stat.S_ISVTX | stat.S_ISGID
 MOST_PASSES = 5
 
@@ -42,6 +44,20 @@ def _is_moving(path):
         return os.lstat(path).st_mode & MOVING == MOVING
     except FileNotFoundError:
         return False
+
+
+@contextmanager
+def frozen(holder, both):
+    """Stops that client as the block begins. It goes on by itself, because the block may wait for it."""
+    client = holder.pid()
+    holder.call("kill", client, signal.SIGSTOP)
+    both.log("-- the other client is frozen")
+    both.counts["events: frozen clients"] += 1
+    (thaw := threading.Timer(FROZEN_SECONDS, holder.call, ("kill", client, signal.SIGCONT))).start()
+    try:
+        yield
+    finally:
+        thaw.join()
 
 
 class Event:

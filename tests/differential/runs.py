@@ -10,7 +10,7 @@ import os
 import sys
 import time
 from collections import Counter
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from random import Random
 
@@ -21,7 +21,7 @@ from gluster_sidecar.csi.claims.records import State
 from gluster_sidecar.csi.holder.targets import client_options
 
 from tests.differential.comparison import ROOT, Comparison, Side, kept_by_snapshot
-from tests.differential.events import KINDS, Event, Maintenance
+from tests.differential.events import KINDS, Event, Maintenance, frozen
 from tests.differential.sequences import Sequence
 from tests.integration.bare import await_bricks
 from tests.integration.claims.provisioned import MIB, A, mount_for
@@ -78,6 +78,10 @@ class Run:
 
     def start_event(self, both):
         both.event.start(both)
+
+    def freezer(self, both):
+        """Returns a context that may freeze the client of the machine whose turn it is now."""
+        return nullcontext()
 
     def end(self, both):
         for process in self.processes:
@@ -180,6 +184,9 @@ class RunBesideEvents(Run):
 
     def holder(self, both):
         return self.holders[MOUNTS[both.has_acls][both.machine]]
+
+    def freezer(self, both):
+        return frozen(self.holder(both), both) if both.event.kind == "frozen" else nullcontext()
 
     def start_event(self, both):
         if both.event.kind == "snapshot":

@@ -24,8 +24,15 @@ LEAST_STEPS = 30
 STALE_SECONDS = 2
 """The manual's bound for attributes."""
 SPARSE_LENGTH = 400_000
-WEIGHTS = {"crash": {"writes": 8}, "move": {"sweeps": 5, "sweeps_times": 30}}
-"""By event, the steps that give it the most to lose. The others weigh 1."""
+GRANT_SECONDS = 3.6
+"""A file gets a read grant after this rest."""
+WEIGHTS = {
+    "crash": {"writes": 8},
+    "move": {"sweeps": 5, "sweeps_times": 30},
+    "frozen": {"loses_grant": 1.5},
+}
+"""By event, the steps that give it the most to lose. The others weigh 1, or as in `SLOW`."""
+SLOW = {"loses_grant": 0.4}
 
 
 def calls(strategy):
@@ -113,7 +120,7 @@ class Sequence:
         examples = {step: step.examples(self.run.seed) for step in steps.values()}
         self.run.start_event(self.both)
         while self.event.steps < LEAST_STEPS or self.event.goes_on:
-            favoured = WEIGHTS.get("move" if self.event.files_move else self.event.kind, {})
+            favoured = SLOW | WEIGHTS.get("move" if self.event.files_move else self.event.kind, {})
             weights = [favoured.get(name, 1) for name in steps]
             [step] = self.run.random.choices(list(steps.values()), weights)
             step.method(self, **self.run.random.choice(examples[step]))
@@ -173,6 +180,31 @@ class Sequence:
         slot = self.resolve(slot)
         if self.make(user, ("lock", slot, self.family, fcntl.F_RDLCK, 0, 0)):
             self.use_checked(slot, user, use)
+
+    def lose_grant(self, last, departure, user, call, use):
+        """This machine gets read grants, the other changes something, and this one opens that first."""
+        time.sleep(GRANT_SECONDS)
+        for _ in range(2):
+            self.look("contents")
+        freeze = self.run.freezer(self.both)
+        self.leave("fsync")
+        self.catch_up()
+        with freeze:
+            if self.make(ROOT, last):
+                self.both.counts["changes after a rest"] += 1
+                self.leave(departure)
+                if self.make_first(user, call):
+                    self.use_checked(self.slots[-1], user, use)
+                self.catch_up()
+
+    loses_grant = Step(
+        lose_grant,
+        last=draw.LAST_CHANGES | draw.LOST_NAMES,
+        departure=DEPARTURES,
+        user=draw.USERS,
+        call=draw.call("open_slot", draw.CHANGED, draw.NEW_SLOT, os.O_RDONLY, 0),
+        use=draw.reads(draw.CHECKED),
+    )
 
     def extend(self, slot, length):
         """Needs no open and no lock, as for the writers of one large file."""

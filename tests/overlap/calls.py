@@ -22,7 +22,7 @@ class Call:
     family: str = ""
     """fcntl, ofd or flock."""
     mode: str = ""
-    """shared or exclusive."""
+    """shared or exclusive. A shared open is for reading only."""
     first: int = 0
     last: int = LAST_CELL
     waits: bool = False

@@ -13,11 +13,18 @@ PROCESSES = 6
 CALLS = 24
 """Of each process, roughly."""
 FOLDERS, FILES = "abcd", "fg"
+SET_UP_FILES = ("/f", "/a/f", "/b/g")
 DRAFTS, LOCK_FILE = "hijk", "/l"
 """A file is saved under one of these names first. They hash to different replica sets."""
 FOLDER_HISTORY_EVERY = 8
 """Most random paths lead nowhere. So some histories only rename and enter the folders of the set-up."""
+RESTED_HISTORY_EVERY, GRANT_SECONDS = 13, 3.6
+"""Some histories begin with a rest and open for reading, so that their files get read grants."""
 MODES = ("shared", "exclusive")
+
+
+def for_reading(call):
+    return replace(call, mode="shared") if call.kind == "open" else call
 
 
 class Draw:
@@ -52,9 +59,13 @@ class Draw:
         }
         self.longest_pause = choose([0, 0.005, 0.02, 0.1])
         self.setup = [Call("mkdir", "/a"), Call("mkdir", "/b")]
-        for path in ("/f", "/a/f", "/b/g"):
+        for path in SET_UP_FILES:
             self.setup += [Call("open", path, flag="O_EXCL"), Call("close")]
-        if seed % FOLDER_HISTORY_EVERY:
+        if not seed % RESTED_HISTORY_EVERY:
+            self.activities, self.longest_pause = [*files, self.saving, *[self.rereading] * 4], 0.1
+            self.setup.append(Call("stat", "/f", pause=GRANT_SECONDS))
+            self.scripts = [list(map(for_reading, self.script())) for _ in range(PROCESSES)]
+        elif seed % FOLDER_HISTORY_EVERY:
             self.scripts = [self.script() for _ in range(self.random.randint(3, PROCESSES))]
         else:
             self.longest_pause = choose([0.02, 0.1, 0.1])
@@ -114,6 +125,9 @@ class Draw:
     def opening(self, path=None):
         flag = self.random.choice(["", "O_CREAT", "O_EXCL"])
         return [Call("close"), Call("open", path or self.path(FILES), flag=flag)]
+
+    def rereading(self):
+        return [Call("close"), Call("open", self.random.choice(SET_UP_FILES))]
 
     def file_removal(self, path=None):
         return [Call("unlink", path or self.path(FILES))]

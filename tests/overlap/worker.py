@@ -56,7 +56,8 @@ class Worker:
         return os.fsencode(self.top + call[key] if call[key].startswith("/") else call[key])
 
     def open(self, call):
-        self.fd = os.open(self.path(call), os.O_RDWR | OPEN_FLAGS[call["flag"]], 0o644)
+        access = os.O_RDONLY if call["mode"] == "shared" else os.O_RDWR
+        self.fd = os.open(self.path(call), access | OPEN_FLAGS[call["flag"]], 0o644)
         call["end"] = time.monotonic_ns()
         try:
             call["inode"] = os.fstat(self.fd).st_ino

@@ -70,7 +70,7 @@ def test_folders_keep_their_mode_and_owner_while_a_set_is_away(pool: Pool) -> No
 
 def test_the_fsync_of_a_folder_needs_every_set(pool: Pool) -> None:
     """Fails without dht-synced-folders.patch. The folder is opened while a set is away, and stays open."""
-    pool.shell(CLIENT, "sync /m || true")  # it reports that an earlier test has restarted a set
+    pool.shell(CLIENT, "sync /m || sync /m")  # the first reports that an earlier test has restarted a set
     with ExitStack() as later:
         with bricks_away(pool, CLIENT, NODES, "b"):
             folder = os.open(pool.files(CLIENT) / "m", os.O_RDONLY)
