@@ -123,10 +123,8 @@ def _properties(top: Path, names: Names, reads: bool) -> Iterator[object]:
         yield Entry.of(names, file).outline
         if stat.S_ISLNK(file.st_mode):
             yield os.readlink(name, dir_fd=folder)
-        elif stat.S_ISCHR(file.st_mode) or stat.S_ISBLK(file.st_mode):
-            yield file.st_rdev
-        elif stat.S_ISREG(file.st_mode) or stat.S_ISDIR(file.st_mode):
-            yield _xattrs(path)
+        else:
+            yield file.st_rdev, _xattrs(path)
         if reads and stat.S_ISREG(file.st_mode) and file.st_size:
             with Path(path).open("rb") as stream:
                 yield from iter(lambda: stream.read(8 * files.BLOCK), b"")

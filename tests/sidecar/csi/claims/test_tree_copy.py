@@ -10,7 +10,7 @@ from gluster_sidecar.csi.claims.copy_engine.tree_copy import TreeCopy
 
 from tests.effort import THOROUGH
 from tests.files import described
-from tests.random_changes import change, copy_beside_changes
+from tests.random_changes import ACL, change, copy_beside_changes
 
 pytestmark = pytest.mark.linux
 
@@ -76,6 +76,13 @@ def test_a_renamed_folder_is_not_copied_again_and_keeps_its_links(source):
     assert copy_with(source) == 100_000
     (source / "a").rename(source / "c")
     assert copy_with(source) == 0
+
+
+def test_a_fifo_keeps_its_acl(source):
+    os.mkfifo(source / "pipe")
+    os.setxattr(source / "pipe", "system.posix_acl_access", ACL)
+    copy_with(source)
+    assert os.getxattr(source.parent / "data/pipe", "system.posix_acl_access") == ACL
 
 
 def test_holes_are_not_read(source):

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from gluster_sidecar.csi.claims.tree import Attributes
+from gluster_sidecar.csi.claims.tree import Attributes, path_of
 
 BLOCK: Final = 128 << 10
 SMALL: Final = 60 << 10
@@ -57,8 +57,12 @@ def read(name: str, folder: int) -> Iterator[File]:
     found = os.stat(name, dir_fd=folder, follow_symlinks=False)
     if stat.S_ISDIR(found.st_mode):
         raise OSError(errno.ESTALE, os.strerror(errno.ESTALE), name)
+    if stat.S_ISLNK(found.st_mode):
+        yield File(found, link=os.readlink(name, dir_fd=folder))
+        return
     if not stat.S_ISREG(found.st_mode):
-        yield File(found, link=os.readlink(name, dir_fd=folder) if stat.S_ISLNK(found.st_mode) else "")
+        with opened(name, os.O_PATH | os.O_NOFOLLOW, folder) as handle:
+            yield File(found, xattrs_of(path_of(handle)))
         return
     with opened(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, folder) as handle:
         if not stat.S_ISREG((found := os.fstat(handle)).st_mode):
@@ -119,14 +123,18 @@ def write(name: str, folder: int, file: File, pace: Pace, *, syncs: bool = True)
         os.symlink(file.link, name, dir_fd=folder)
     else:
         os.mknod(name, found.st_mode, found.st_rdev, dir_fd=folder)
-    finish_special(name, folder, found)
+    finish_special(name, folder, file)
 
 
-def finish_special(name: str, folder: int, attributes: os.stat_result) -> None:
-    os.chown(name, attributes.st_uid, attributes.st_gid, dir_fd=folder, follow_symlinks=False)
-    if not stat.S_ISLNK(attributes.st_mode):
-        os.chmod(name, stat.S_IMODE(attributes.st_mode), dir_fd=folder)
-    os.utime(name, ns=(attributes.st_atime_ns, attributes.st_mtime_ns), dir_fd=folder, follow_symlinks=False)
+def finish_special(name: str, folder: int, file: File) -> None:
+    found = file.found
+    if stat.S_ISLNK(found.st_mode):
+        os.chown(name, found.st_uid, found.st_gid, dir_fd=folder, follow_symlinks=False)
+        os.utime(name, ns=(found.st_atime_ns, found.st_mtime_ns), dir_fd=folder, follow_symlinks=False)
+        return
+    with opened(name, os.O_PATH | os.O_NOFOLLOW, folder) as handle:
+        remove_other_xattrs(path := path_of(handle), file.xattrs)
+        set_attributes(path, os.fstat(handle), Attributes.of(found), file.xattrs)
 
 
 def _fill(handle: int, file: File, pace: Pace) -> None:

@@ -229,7 +229,7 @@ class Steps:
             if key(file.found.st_ino) != task.id:
                 raise OSError(errno.ESTALE, os.strerror(errno.ESTALE), name)
             if file.handle is None:
-                files.finish_special(name, target, file.found)
+                files.finish_special(name, target, file)
                 return 0, ranges.END
             wanted, size = self.backlog.ranges(task.id, task.value, MOST_TASKS), file.found.st_size
             with files.opened(name, os.O_WRONLY | os.O_NOFOLLOW, target) as copy:
