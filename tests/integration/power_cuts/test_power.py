@@ -99,7 +99,7 @@ def test_the_next_sync_of_the_disks_makes_up_for_a_syncfs(pool: Pool) -> None:
     pool.cut_power(*COPIES)
     back(pool, *COPIES)
     assert [pool.shell(node, "cat /data/synced/late") for node in COPIES] == ["text\n"] * len(COPIES)
-    pool.shell(CLIENT, "rm /m/synced/late")
+    pool.shell(CLIENT, "cd /m/synced; rm late; sync . || sync .")  # the first reports the cut
 
 
 def test_all_copies_lose_power(pool: Pool) -> None:

@@ -102,8 +102,9 @@ class Store:
         return record
 
     def write(self, record: Record) -> Record:
-        if not (folder := self.folder(record.id)).exists():
-            folder.mkdir()
+        # An empty folder is from a try whose sync has failed.
+        if not (folder := self.folder(record.id)).exists() or not os.listdir(folder):
+            folder.mkdir(exist_ok=True)
             folder.chmod(0o711)  # the bricks let a pod's user reach `data` only through it
             records.sync(self.root)
         records.write(folder, record)

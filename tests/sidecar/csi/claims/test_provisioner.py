@@ -2,11 +2,13 @@
 
 import os
 import threading
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 from gluster_sidecar.contract.claims import OnDelete, State
 from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.csi.claims import records
 from gluster_sidecar.csi.claims.copies import Throttle
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.records import BACKUP_PREFIX, Damaged
@@ -34,6 +36,14 @@ def test_a_claim_gets_a_folder_with_its_mode_and_limit(tmp_path):
     assert tmp_path.stat().st_mode & 0o7777 == 0o700
     assert Meter(tmp_path / record.id).terms().limit == MIB
     assert controller(tmp_path).store.all() == [record]
+
+
+def test_a_second_try_syncs_the_name_of_the_folder_that_the_first_has_made(tmp_path, monkeypatch):
+    store, record, synced = controller(tmp_path).store, replace(asked(), id="pvc-1"), []
+    store.folder(record.id).mkdir()
+    monkeypatch.setattr(records, "sync", synced.append)
+    store.write(record)
+    assert tmp_path in synced
 
 
 def test_calls_at_once_make_one_folder(tmp_path):

@@ -60,14 +60,15 @@ def read(name: str, folder: int) -> Iterator[File]:
     if stat.S_ISLNK(found.st_mode):
         yield File(found, link=os.readlink(name, dir_fd=folder))
         return
-    if not stat.S_ISREG(found.st_mode):
-        with opened(name, os.O_PATH | os.O_NOFOLLOW, folder) as handle:
-            yield File(found, xattrs_of(path_of(handle)))
-        return
-    with opened(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, folder) as handle:
-        if not stat.S_ISREG((found := os.fstat(handle)).st_mode):
+    kind = stat.S_IFMT(found.st_mode)
+    flags = os.O_RDONLY | os.O_NONBLOCK if kind == stat.S_IFREG else os.O_PATH
+    with opened(name, flags | os.O_NOFOLLOW, folder) as handle:
+        if stat.S_IFMT((found := os.fstat(handle)).st_mode) != kind:
             raise OSError(errno.ESTALE, os.strerror(errno.ESTALE), name)
-        yield File(found, xattrs_of(handle), blocks=_blocks(handle, found.st_size), handle=handle)
+        if kind == stat.S_IFREG:
+            yield File(found, xattrs_of(handle), blocks=_blocks(handle, found.st_size), handle=handle)
+        else:
+            yield File(found, xattrs_of(path_of(handle)))
 
 
 def read_small(name: str, folder: int) -> File | None:
