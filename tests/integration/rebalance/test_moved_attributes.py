@@ -200,6 +200,17 @@ def test_a_moving_file_shows_its_setgid_bit(pool, name):
         assert (with_acls(pool, CLIENT) / name / folder.file).stat().st_mode & 0o7777 == MODE
 
 
+def test_a_write_to_a_moving_file_does_not_show_the_atime_of_its_copy(pool, name):
+    folder = misplaced(pool, name, CREATE)
+    with (
+        (with_acls(pool, CLIENT) / name / folder.file).open("r+b") as file,
+        stopped_move(folder, MOVER, after(folder, "the source is marked"), signal.SIGCONT),
+    ):
+        for _ in range(5):  # only a young answer is kept
+            os.pwritev(file.fileno(), [b"D"], 0, os.RWF_DSYNC)
+            assert os.fstat(file.fileno()).st_atime == 5
+
+
 def list_folder(file, descriptor):
     os.listdir(file.parent)
 
