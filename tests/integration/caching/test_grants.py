@@ -61,6 +61,22 @@ def test_a_file_that_was_opened_by_its_grant_outlives_its_name(start, sides, mac
 
 
 @pytest.mark.thorough
+def test_a_stat_shows_the_change_that_has_recalled_a_grant(pool, sides):
+    writer, reader = sides
+
+    def is_seen(name):
+        longer = reader.stat(name)["size"] + 1
+        writer.write(name, "x" * longer)
+        return reader.stat(name)["size"] == longer
+
+    def all_are_seen():
+        grant(pool, reader)  # a pause of the machine ends all grants
+        return all(map(is_seen, NAMES))
+
+    assert_repeatable("no stat is stale", all_are_seen)
+
+
+@pytest.mark.thorough
 def test_a_frozen_holder_stops_no_writer_and_then_sees_its_changes(pool, sides):
     writer, reader = sides
     pool.shell(B, f"kill -STOP {CLIENT}")

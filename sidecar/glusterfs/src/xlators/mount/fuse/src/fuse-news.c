@@ -218,13 +218,44 @@ fuse_news_answered(xlator_t *this, fuse_brick_t *brick, int error,
         fuse_news_ask(this);
 }
 
+/* A recall lets its change through after the next round. From then on, a stat
+ * must ask the bricks. */
+static void
+fuse_end_grants(xlator_t *this, data_t *changes)
+{
+    uint64_t now = gf_now_ns();
+    inode_t *inode = NULL;
+    gf_news_t one;
+
+    for (size_t at = 0; at + sizeof(one) <= changes->len; at += sizeof(one)) {
+        memcpy(&one, changes->data + at, sizeof(one));
+        if (!(inode = fuse_known_inode(one.gfid)))
+            continue;
+        WITH_NODE(node, this, inode)
+        {
+            if (now >= node->lease.read_grant_end)
+                continue;
+            node->lease.read_grant_end = 0;
+            node->is_attr_unstable = _gf_true;
+            node->stable_time = node->recall_end = now + QUIET_TIME;
+            node->touch_time = now;
+            fuse_drop_attr(this, inode_to_fuse_nodeid(inode));
+        }
+        inode_unref(inode);
+    }
+}
+
 static int
 fuse_news_cbk(call_frame_t *frame, void *brick, xlator_t *this, int32_t op_ret,
               int32_t op_errno, dict_t *reply)
 {
     data_t *names = op_ret >= 0 && reply ? dict_get_sizen(reply, GF_NAMES)
                                          : NULL;
+    data_t *changes = op_ret >= 0 && reply ? dict_get_sizen(reply, GF_NEWS)
+                                           : NULL;
 
+    if (changes)
+        fuse_end_grants(this, changes);
     if (names)
         fuse_names_reported(this, names);
     fuse_news_answered(this, brick, op_ret < 0 ? (op_errno ?: EIO) : 0, reply);

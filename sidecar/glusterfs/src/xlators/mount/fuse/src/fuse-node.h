@@ -99,6 +99,7 @@ typedef struct fuse_node {
     uint64_t attr_expiry;          /* when they time out */
     gf_boolean_t is_attr_unstable; /* they have changed, so none are cached */
     uint64_t stable_time;          /* when that ends */
+    uint64_t recall_end;           /* until then, a GETATTR is a check */
     ia_prot_t mode;                /* as last told or checked */
     uint64_t setattr_time;         /* of this machine's last SETATTR */
     uint64_t truncate_time;        /* of its last truncation */
