@@ -231,7 +231,8 @@ fuse_check_is_due(fuse_state_t *state)
     if (!state->check.began && fuse_is_about_file(state)) {
         WITH_NODE(node, state->this, fuse_kernel_inode(state))
         {
-            due = node->followers || state->began < node->recall_end ||
+            due = node->followers ||
+                  (!node->opens && state->began < node->recall_end) ||
                   (node->readers &&
                    state->began >= fuse_last_check(node) + timeout);
         }

@@ -176,8 +176,10 @@ fuse_lease_review(xlator_t *this, fuse_node_t *node, uint64_t now,
     }
 
     list_del(&lease->list);
-    if (lease->attr)
+    if (lease->attr) {
         fuse_drop_attr(this, inode_to_fuse_nodeid(lease->inode));
+        node->touch_time = gf_now_ns();
+    }
     lease->attr = _gf_false;
     lease->is_revoked = _gf_true;
     if (!lease->name) {

@@ -219,7 +219,7 @@ fuse_news_answered(xlator_t *this, fuse_brick_t *brick, int error,
 }
 
 /* A recall lets its change through after the next round. From then on, a stat
- * must ask the bricks. */
+ * must ask the bricks. An open file is spared, or each read would ask too. */
 static void
 fuse_end_grants(xlator_t *this, data_t *changes)
 {
@@ -233,13 +233,13 @@ fuse_end_grants(xlator_t *this, data_t *changes)
             continue;
         WITH_NODE(node, this, inode)
         {
-            if (now >= node->lease.read_grant_end)
+            if (node->opens || now >= node->lease.read_grant_end)
                 continue;
             node->lease.read_grant_end = 0;
             node->is_attr_unstable = _gf_true;
             node->stable_time = node->recall_end = now + QUIET_TIME;
-            node->touch_time = now;
             fuse_drop_attr(this, inode_to_fuse_nodeid(inode));
+            node->touch_time = gf_now_ns();
         }
         inode_unref(inode);
     }

@@ -316,7 +316,8 @@ fuse_settle_answer(fuse_state_t *state, fuse_resume_fn_t done)
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         fuse_record_check(node, check);
-        stale = check->version && fuse_pages_are_stale(node, check) &&
+        stale = node->opens && check->version &&
+                fuse_pages_are_stale(node, check) &&
                 check->attr.ia_size == node->i_size;
         if (fuse_node_exposes_zeros(node, &check->attr)) {
             fuse_plan_length(state, node);
