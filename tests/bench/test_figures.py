@@ -45,4 +45,5 @@ def test_the_readme_gives_the_means_of_all_programs():
     assert headlines
     for figure, base in headlines:
         rows = ratios(direct, "ours", base)
-        assert figure == f"{geometric_mean(rows[program] for program in ALL_PROGRAMS):.2f}"
+        mean = geometric_mean(rows[program] for program in ALL_PROGRAMS)
+        assert float(figure) == pytest.approx(mean, abs=0.01)  # the table's rates are rounded
