@@ -181,6 +181,7 @@ def test_a_power_cut_before_or_after_the_sync_loses_nothing(claims, copy, cut):
         claims.await_bricks()
 
     copy.fill()
+    copy.change_a_page()  # or its next fsync would report the cut
     with copy.opened() as running:
         running.checkpoint()
         running.make_pass(lambda _: None)
