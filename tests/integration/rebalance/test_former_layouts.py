@@ -10,6 +10,7 @@ import pytest
 
 from tests.integration.bare import add_set, await_bricks, bare, become_peers, bricks_away, mount, start_volume
 from tests.integration.rebalance.moves import REBALANCE, run_to_end
+from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
 NODES, CLIENTS = (1, 2), (3, 4)
@@ -21,6 +22,7 @@ CALLS = {
     "mkfifo": lambda name, at: os.mkfifo(name, dir_fd=at),
 }
 FOLDERS = (*CALLS, "outage")
+LAYOUT = "trusted.glusterfs.dht"
 
 
 @pytest.fixture(scope="module")
@@ -95,3 +97,29 @@ def test_a_file_is_found_although_its_name_has_the_link_file_of_another(grown):
     assert path.read_text() == new
     path.unlink()
     assert not any((copy / name).exists() for copy in with_data + with_link)
+
+
+@pytest.mark.thorough
+def test_a_shrink_may_change_a_layout_that_never_had_the_leaving_set(tmp_path):
+    """As after a growth that was stopped. Whether the ranges change is chance, so the test swaps them."""
+    with bare(tmp_path, *NODES, *CLIENTS) as pool, ExitStack() as stack:
+        become_peers(pool, *NODES)
+        start_volume(pool, *NODES)
+        for brick in ("new", "leaving"):
+            add_set(pool, NODES, brick)
+        leaving = (f"{host(node)}:/data/leaving" for node in NODES)
+        run_to_end(pool, ("volume", "remove-brick", "data", *leaving))
+        for client in CLIENTS:
+            mount(pool, client, bricks=6)
+        (seen(pool) / "d").mkdir()
+        stack.callback(os.close, opened := os.open(seen(pool) / "d", os.O_RDONLY))
+        for old, new in zip(copies(pool, "brick", "d"), copies(pool, "new", "d"), strict=True):
+            ranges = os.getxattr(old, LAYOUT)
+            os.setxattr(old, LAYOUT, os.getxattr(new, LAYOUT))
+            os.setxattr(new, LAYOUT, ranges)
+        for name in NAMES:
+            CALLS["symlink"](name, opened)
+        for name in NAMES:  # this lookup adds each missing link file
+            (seen(pool, CLIENTS[1]) / "d" / name).lstat()
+        old, new = (os.listdir(copies(pool, brick, "d")[0]) for brick in ("brick", "new"))
+        assert sorted(old + new) == sorted(NAMES)
