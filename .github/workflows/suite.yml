@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        name: [simulation, browser, patches-1, patches-2, patches-3, components, cluster, guard, dead-node, maintenance, backup, import, recovery]
+        name: [simulation, browser, integration-1, integration-2, components, cluster, upgrade, guard, dead-node, maintenance, backup, import, recovery]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -41,6 +41,15 @@ class Patch:
         return part, summary
 
     @property
+    def tests(self) -> list[str]:
+        """The node IDs of the tests that show its symptom, and then other files that need it.
+
+        >>> Patch("a.patch", "Test: tests/test_a.py::test_it[(1, 2)], tests/test_b.py", "").tests
+        ['tests/test_a.py::test_it[(1, 2)]', 'tests/test_b.py']
+        """
+        return re.split(r",\s+(?=tests/)", self.field("Test"))
+
+    @property
     def group(self) -> str:
         """Its heading in `series`. A patch without a feature is a fix that upstream could take."""
         feature = self.field("Feature")

@@ -1,28 +1,19 @@
 """The parts of the release suite: all of `make real`, a test of each patch, and one of each guarantee."""
 
-import re
-
-from lab.glusterfs import series
 from lab.tools import apt
-from tests.release.runs import ON_REAL_PARTS, SIDE_BY_SIDE, Run
+from tests.release.runs import ON_REAL_PARTS, SIDE_BY_SIDE, Run, files
 from tests.sidecar.cli.page import chromium
 
-SHARES_OF_PATCHES = 3
-LONG = re.compile(
-    r"test_(crowd|data|differential|encryption|handover|interrupted_renames|lost_sets|moved_attributes"
-    r"|refill|sharing|spread|third_copy)\.py"
+SELECTED = ("-p", "tests.release.selection")
+IN_ORDER = (*SIDE_BY_SIDE, "--no-loadscope-reorder", *SELECTED)
+LONG = (
+    "differential crowd operator handover sharing failures nodes third_copy overlap encryption unclean"
+    " command lost_sets spread data folder_heals"
 )
-"""The longest files. They come first, so each share gets as many, and none ends on one."""
-OF_PATCHES = sorted(
-    {re.split(r",\s+", patch.field("Test"))[0] for patch in series.read()},
-    key=lambda file: (not LONG.search(file), file),
-)
-"""The first file in each patch's header. It runs whole, because the header names no single test."""
-
-
-def main_tests_and(*names):
-    """Selects what `make real` does, and the tests, files or folders with these names."""
-    return ("-k", " or ".join(("not thorough", *names)))
+"""The longest files come first, so each share gets as many, and none ends on one."""
+INTEGRATION = [*dict.fromkeys(files(*(f"integration/**/test_{name}.py" for name in (*LONG.split(), "*"))))]
+WITHOUT_A_STACK = files("e2e/upgrade/test_upgrade.py", "e2e/install/test_tutorial.py")
+"""Each begins with a destroy, so it gains nothing from the cluster of the others."""
 
 
 def install_chromium():
@@ -33,21 +24,13 @@ def install_chromium():
 PARTS = {
     "simulation": Run(["tests/simulation"], ("-n", "auto", "--dist", "worksteal")),
     "browser": Run(["tests/sidecar/cli/page"], ("-m", "browser"), prepare=install_chromium),
-    **{
-        f"patches-{share + 1}": Run(
-            OF_PATCHES[share::SHARES_OF_PATCHES], (*SIDE_BY_SIDE, "--no-loadscope-reorder")
-        )
-        for share in range(SHARES_OF_PATCHES)
-    },
-    "components": Run(
-        ["tests/engine", "tests/samples", "tests/integration", "tests/sidecar/csi", "tests/lab"],
-        (
-            *SIDE_BY_SIDE,
-            *main_tests_and("samples", "test_interrupted.py", "test_databases.py"),
-            *(f"--ignore={file}" for file in OF_PATCHES),
-        ),
+    "integration-1": Run(INTEGRATION[0::2], IN_ORDER),
+    "integration-2": Run(INTEGRATION[1::2], IN_ORDER),
+    "components": Run(["tests/engine", "tests/samples", "tests/sidecar/csi", "tests/lab"], IN_ORDER),
+    "cluster": Run(
+        ["tests/e2e"], (*ON_REAL_PARTS, *SELECTED, *(f"--ignore={file}" for file in WITHOUT_A_STACK))
     ),
-    "cluster": Run(["tests/e2e"], (*ON_REAL_PARTS, *main_tests_and("test_the_leaders_machine_loses_power"))),
+    "upgrade": Run(WITHOUT_A_STACK, (*ON_REAL_PARTS, *SELECTED)),
     # Each of these needs a cluster that no other test has changed.
     "guard": Run(
         ["tests/e2e/guard/test_guard.py::test_an_up_interrupted_at_random_under_load_loses_no_file"]

@@ -7,11 +7,11 @@ import os
 import sys
 
 from lab.errors import LabError
+from lab.glusterfs import series
 from lab.paths import CHECKOUT
 from lab.tools import programs
 from tests import sanitizer
 from tests.effort import THOROUGH_MINUTES
-from tests.release.parts import OF_PATCHES
 from tests.release.runs import SIDE_BY_SIDE, Run, files
 
 ALL_CASES = {"THOROUGH": "1"}
@@ -39,8 +39,9 @@ def searches(seed=1, minutes=10):
     def timed(name):
         return {f"{name}_SEED": first, f"{name}_MINUTES": str(minutes)}
 
+    of_patches = sorted({patch.tests[0].partition("::")[0] for patch in series.read()})
     # Python cannot load a library with AddressSanitizer.
-    sanitizable = [file for file in OF_PATCHES if "libgfapi" not in (CHECKOUT / file).read_text()]
+    sanitizable = [file for file in of_patches if "libgfapi" not in (CHECKOUT / file).read_text()]
     return {
         "properties": Run(
             ["tests/stack", "tests/sidecar", "tests/simulation"],

@@ -13,6 +13,7 @@ from lab.paths import CHECKOUT
 from tests.release.parts import PARTS
 from tests.release.runs import Run
 from tests.release.searches import searches
+from tests.release.selection import OF_GUARANTEES, OF_PATCHES, names
 
 pytestmark = [pytest.mark.linux, pytest.mark.slow]
 
@@ -52,16 +53,12 @@ def test_the_suite_has_a_test_of_each_guarantee_and_patch_and_all_of_make_real()
         assert paths, f"no test shows: {promise}"
         for path in paths:
             has_one = any(test.startswith((f"tests/{path}::", f"tests/{path}/")) for test in in_suite)
-            assert has_one, f"add a test of {path} to tests/release/parts.py, for: {promise}"
+            assert has_one, f"add a test of {path} to tests/release/selection.py, for: {promise}"
 
-    run, left_out = (
-        {test.partition("::")[0] for test in some} for some in (in_suite, on_real_parts - in_suite)
-    )
-    for patch in series.read():
-        assert set(re.split(r",\s+", patch.field("Test"))) & run - left_out, (
-            f"no whole file tests {patch.name}"
-        )
+    assert [patch.name for patch in series.read() if "::" not in patch.tests[0]] == [], "name one test"
+    assert (OF_PATCHES | OF_GUARANTEES).difference(*map(names, in_suite)) == set(), "no part has such a test"
 
+    left_out = {test.partition("::")[0] for test in on_real_parts - in_suite}
     rotated = {path for seed in range(8) for search in searches(seed).values() for path in search.paths}
     assert {file for file in left_out if rotated.isdisjoint((file, file.rpartition("/")[0]))} == set()
 

@@ -56,4 +56,4 @@ def test_a_header_has_symptom_cause_and_tests_that_exist(patch):
         "Change",
     ]
     assert re.fullmatch(r"no|not-needed|https://\S+", patch.field("Forwarded"))
-    assert [test for test in re.split(r",\s+", patch.field("Test")) if not (CHECKOUT / test).is_file()] == []
+    assert [test for test in patch.tests if not (CHECKOUT / test.partition("::")[0]).is_file()] == []
