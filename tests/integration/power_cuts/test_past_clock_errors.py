@@ -5,6 +5,7 @@ import time
 
 import pytest
 from gluster_sidecar.common.system.run_files import SKEW_FILE
+from gluster_sidecar.storage_node.daemon.change_log import RECORD
 from gluster_sidecar.storage_node.daemon.checkpoint import NOTE
 from gluster_sidecar.storage_node.daemon.dirty_marking import MARGIN_SECONDS
 
@@ -56,3 +57,23 @@ def test_the_changes_of_a_slow_clock_are_found_after_a_reboot(pool):
     come_back(pool, before, *COPIES)
     await_no_marks(pool, *COPIES)
     assert copy_of(pool, RIGHT, "brick/folder") == copy_of(pool, SLOW, "brick/folder")
+
+
+def test_the_changes_after_a_jump_that_only_the_brick_has_seen_are_found(pool):
+    all_well(pool)
+    mount(pool, CLIENT, bricks=2)
+    pool.shell(CLIENT, "mkdir /m/jump; touch /m/jump/file; umount /m")
+    await_no_marks(pool, *COPIES)
+    mount(pool, CLIENT, bricks=2)
+    before = starts(pool, *COPIES)
+    for node in COPIES:
+        pool.shell(node, f"rm -r /data/brick/{RECORD}/[0-9]*")  # as if the creation were long ago
+        pool.stop_syncs(node)
+    pool.set_clock(SLOW, -3 * 3600)  # further than any error that it remembers
+    pool.shell(CLIENT, "chmod 600 /m/jump/file; umount /m")
+    pool.shell(SLOW, "sync -f /data")
+    pool.set_clock(SLOW, 0)
+    pool.cut_power(*COPIES)
+    come_back(pool, before, *COPIES)
+    await_no_marks(pool, *COPIES)
+    assert copy_of(pool, RIGHT, "brick/jump") == copy_of(pool, SLOW, "brick/jump")

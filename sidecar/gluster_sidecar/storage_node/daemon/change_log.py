@@ -22,6 +22,8 @@ log = logging.getLogger(__name__)
 
 RECORD: Final = ".glusterfs/changes"
 COMPLETE: Final = f"{RECORD}/complete"
+JUMPS: Final = f"{RECORD}/jumps"
+"""Before its first change after the clock has jumped back, a brick creates a file here, named by the time."""
 GFID_LENGTH: Final = 36
 REQUEST_SECONDS: Final = 120
 """The time allowed between the record of a request and its change: twice what a brick may hang."""
@@ -67,6 +69,12 @@ def minutes(brick: str) -> list[int]:
 
 def gfids_in(brick: str, minute: int) -> list[str]:
     return [name for name in os.listdir(f"{brick}/{RECORD}/{minute}") if len(name) == GFID_LENGTH]
+
+
+def jumps(disk: Path) -> dict[Path, int]:
+    """Returns the files in `JUMPS` of each brick on the disk, with their times. Raises OSError."""
+    files = (file for brick in bricks_at(str(disk)) for file in Path(brick, JUMPS).glob("*"))
+    return {file: int(file.name) for file in files if file.name.isdecimal()}
 
 
 def trim(brick: str) -> None:

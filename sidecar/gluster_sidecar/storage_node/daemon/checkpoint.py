@@ -28,6 +28,7 @@ from gluster_sidecar.common.system.atomic import atomic_write
 from gluster_sidecar.common.system.run_files import LIFE_FILE, RANKED_FILE, SKEW_FILE, put
 from gluster_sidecar.errors import SidecarError
 
+from . import change_log
 from .own_disk import sync
 
 log = logging.getLogger(__name__)
@@ -79,7 +80,8 @@ class Checkpointer:
             said = json.loads((self.disk / NOTE).read_text())
             if said["clean"] or said["life"] == self.life:
                 return None
-            return Unclean(self.life, int(said["until"]))
+            # After a jump back of the clock, changes are dated before the note that they have followed.
+            return Unclean(self.life, min([int(said["until"]), *change_log.jumps(self.disk).values()]))
         except FileNotFoundError:
             return None
         except (OSError, ValueError, KeyError, TypeError) as error:
@@ -135,9 +137,10 @@ class Checkpointer:
     def note(self, *, clean: bool = False) -> None:
         """Syncs the disk, and records the time unless the record of a power cut is still needed. `clean`
         means that all writers have stopped. Raises SidecarError or OSError."""
+        jumps = change_log.jumps(self.disk)
         now, skew = time.time(), clock_skew.read(self.skew_file)  # noqa: TID251
         # Other Kubernetes nodes search from this time, so it must not be later than the true one.
-        self._boot_times.append(now - skew.ahead - (uptime := clock.now()))
+        self._boot_times.append(min([now, *jumps.values()]) - skew.ahead - (uptime := clock.now()))
         until = min(self._boot_times) + uptime
         sync(self.disk)
         if skew.behind:
@@ -147,6 +150,8 @@ class Checkpointer:
             return
         abilities = {"changes_recorded": True, "seals_followed": True}
         self._write({"life": self.life, "until": until, "clean": clean, **abilities})
+        for file in jumps:  # the note covers them now
+            file.unlink(missing_ok=True)
         if clean:
             sync(self.disk)
 

@@ -4,7 +4,7 @@ import time
 
 import pytest
 from gluster_sidecar.common.system import clock_skew
-from gluster_sidecar.storage_node.daemon import checkpoint
+from gluster_sidecar.storage_node.daemon import change_log, checkpoint
 from gluster_sidecar.storage_node.daemon.checkpoint import SLOW_CLOCK_NOTE, Checkpointer, seconds_behind
 
 NOW = int(time.time())  # noqa: TID251
@@ -44,3 +44,20 @@ def test_a_jump_that_the_sidecar_has_not_seen_dates_no_sync_too_late(disk, monke
         monkeypatch.setattr(time, "time", lambda now=now: now)
         checkpointer.note()
     assert NOW <= Checkpointer(disk, "second").unclean().since < NOW + DAY / 2
+
+
+def test_a_jump_back_counts_until_it_is_long_past(disk):
+    def since():
+        return Checkpointer(disk, "next").unclean().since
+
+    first = Checkpointer(disk, "first", skew_file=disk / "skew")
+    first.note()
+    (jumps := disk / "brick" / change_log.JUMPS).mkdir(parents=True)
+    (jumps / str(NOW - DAY)).touch()
+    Checkpointer(disk, "unranked", disk / "ranked", disk / "skew").note()
+    assert since() == NOW - DAY
+    for _ in range(checkpoint.JUMP_NOTES):
+        first.note()
+        assert since() < NOW - DAY / 2
+    first.note()
+    assert since() > NOW - DAY / 2
