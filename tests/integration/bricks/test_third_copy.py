@@ -1,6 +1,9 @@
 """Two copies become three on real glusterd, beside a lock holder and a client that never learns of it."""
 
+import uuid
+
 import pytest
+from gluster_sidecar.common.gluster.pending_index import INDEX
 from gluster_sidecar.contract.third_copy import OPTION, Phase
 from gluster_sidecar.contract.witnesses import FIRST_WITNESS as WITNESS
 
@@ -39,6 +42,8 @@ def test_no_client_writes_past_the_third_copy(pool, kind):
         late.run("lock_holder", "/run/old/late", 0.2)
         pool.want(1, 2, 3, third_copy=kind)
         await_phase(pool, Phase.HELD)
+        for node in (1, 2):  # as a heal daemon does that has yet to learn of the third copy
+            pool.shell(node, f"rm -f /data/brick/{INDEX}/{uuid.UUID(int=1)}")
         assert "favorite-child-policy" not in pool.gluster(1, "volume", "info")
         pool.settled(1, 2, 3)
         wait_for("the late client has got an error", late.errors)
@@ -46,8 +51,8 @@ def test_no_client_writes_past_the_third_copy(pool, kind):
         rival.finish()
         (run,) = holder.finish().values()
         assert rival.read("locked") == numbered_lines(run)
-    await_alike(pool)
     assert (pool.shell(3, "stat -c %s /data/brick/f1") == "0\n") == (kind == "arbiter")
+    await_alike(pool)
     if kind == "full":
         wait_for("a majority decides", lambda: "favorite-child-policy" in pool.gluster(1, "volume", "info"))
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import struct
 import uuid
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from operator import or_
 from pathlib import Path
@@ -41,6 +41,18 @@ def blame(brick: str, path: str, lacks: Counters, names: Sequence[str]) -> None:
         for name in names:
             _mark(entry, MARK + name, lacks)
         _list(brick, entry)
+
+
+def relist_root(brick: str, names: Iterable[str]) -> set[str]:
+    """Returns those client names that the root blames, and indexes it if there are any. Raises OSError.
+
+    The fill of a new copy starts from that one entry. A client or heal daemon that does not know the copy yet
+    takes it out of the index.
+    """
+    root = os.path.realpath(brick)
+    if blamed := {name for name in names if any(_counters(root, MARK + name))}:
+        _list(root, root)
+    return blamed
 
 
 def as_doubt(operations: Counters) -> Counters:

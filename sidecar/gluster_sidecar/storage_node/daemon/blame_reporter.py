@@ -7,6 +7,7 @@ import logging
 import threading
 import time
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
@@ -15,6 +16,8 @@ from gluster_sidecar.common.gluster.gfid import path_of
 from gluster_sidecar.common.gluster.pending_index import Scan, scan
 from gluster_sidecar.common.system.clock import now
 from gluster_sidecar.common.system.run_files import BLAMES_FILE, put
+
+from .blame import relist_root
 
 log = logging.getLogger(__name__)
 
@@ -36,6 +39,8 @@ class BlameReporter:
     """Returns `PROCESS PATH` for each running brick."""
     file: Path = Path(BLAMES_FILE)
     clock: Callable[[], float] = now
+    names: Callable[[], Iterable[str]] = tuple
+    """Returns the client names of the volume's bricks."""
     oldest: float | None = None
     """Since when the oldest entry on any brick has blamed others; None: there is none."""
     _since: dict[str, dict[str, float]] = field(default_factory=dict)
@@ -56,9 +61,11 @@ class BlameReporter:
         unhealed = dict[str, list[str]]()
         for line in self.bricks():
             process, _, path = line.partition(" ")
-            if (scanned := scan(path)) is not None:
-                found[path] = process, sorted(scanned.blamed)
-                unhealed[path] = [path_of(path, gfid) for gfid in self._lasting(path, scanned, began)]
+            with suppress(OSError):  # unknown, as after a failed scan
+                by_root = relist_root(path, self.names())
+                if (scanned := scan(path)) is not None:
+                    unhealed[path] = [path_of(path, gfid) for gfid in self._lasting(path, scanned, began)]
+                    found[path] = process, sorted(scanned.blamed | by_root)
         self.oldest = min((at for path in found for at in self._since[path].values()), default=None)
         oldest = None if self.oldest is None else round(began - self.oldest, 1)
         told = {"scanned": began, "blamed": found, "unhealed": unhealed, "oldest": oldest}

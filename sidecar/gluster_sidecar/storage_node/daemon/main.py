@@ -137,7 +137,10 @@ def main() -> int:
 
     running = GlusterdHandle()
     probe = DiskProbe(disk / PROBE, took=partial(latency.record, Path(DISK_LATENCY_FILE)))
-    reporter = BlameReporter(lambda: liveness.running_bricks(liveness.find_processes()))
+    reporter = BlameReporter(
+        lambda: liveness.running_bricks(liveness.find_processes()),
+        names=lambda: clients(state, settings.volume_name).values(),
+    )
     watchdog = shd_watchdog.HealWatchdog(lambda: reporter.oldest)
     watcher = liveness.Watcher(
         running.parts,
