@@ -49,8 +49,8 @@ class HealWatchdog:
     def see(self, parts: Iterable[GlusterProcess]) -> frozenset[int]:
         """Returns the PIDs of heal daemons that were idle for `STUCK_SECONDS` while an entry was pending.
 
-        The entry must be newer than the heal daemon, so that an unhealable entry does not cause endless
-        restarts.
+        The heal daemon must have started before the entry was that old, so an unhealable entry causes only
+        one restart.
         """
         at, oldest, found = self.clock(), self.oldest(), dict[str, _Window]()
         stuck = set[int]()
@@ -66,7 +66,7 @@ class HealWatchdog:
                 window.began, window.spent = at, spent
             started = int(part.process.split(".")[1]) / TICKS
             idle = at - window.idle_since >= STUCK_SECONDS
-            if idle and oldest is not None and started < oldest <= at - STUCK_SECONDS:
+            if idle and oldest is not None and started < oldest + STUCK_SECONDS <= at:
                 stuck.add(part.pid)
         self._windows, self.stuck = found, frozenset(stuck)
         return self.stuck

@@ -81,8 +81,13 @@ def test_a_heal_daemon_busy_with_a_large_file_is_not_stuck(machine: Machine, pro
 def test_an_entry_that_the_previous_daemon_could_not_heal_causes_no_restart(
     machine: Machine, progress: HealWatchdog
 ) -> None:
-    machine.oldest = STARTED - 1
+    machine.oldest = STARTED - STUCK_SECONDS
     assert not machine.passes(progress, 2 * STUCK_SECONDS)
+
+
+def test_a_daemon_that_started_just_after_an_entry_came_can_be_stuck(machine, progress):
+    machine.oldest = STARTED - 1
+    assert machine.passes(progress, 2 * STUCK_SECONDS) == {HEALER.pid}
 
 
 def granted(cluster: Cluster) -> Cluster:
