@@ -239,12 +239,13 @@ class Pool(Machines):
         return dict(api.get(self._proxy, f"configmaps/{name}").get("data", {}))
 
     def as_it_is(self) -> str:
-        """Returns what the leader last reported, and the end of each sidecar's log."""
+        """Returns what the nodes last reported, and the end of each sidecar's and heal daemon's log."""
         try:
-            lines = [self.kubectl("get", "configmap", STATUS_NAME, "--request-timeout=30s", "-o", "yaml")]
+            lines = [self.kubectl("get", "configmaps", "--request-timeout=30s", "-o", "yaml")]
         except subprocess.CalledProcessError as error:  # a test may have stopped the API server
             lines = [error.stderr]
-        for log in sorted(self.folder.glob("n*/upper/var/log/sidecar.log")):
+        names = ("sidecar.log", "glusterfs/glustershd.log")
+        for log in sorted(log for name in names for log in self.folder.glob(f"n*/upper/var/log/{name}")):
             lines.append(f"-- {log.relative_to(self.folder)}")
             lines += [line[:300] for line in log.read_text(errors="replace").splitlines()[-15:]]
         return "\n".join(lines)
