@@ -1,6 +1,6 @@
 """A rename across replica sets takes effect completely or not at all, wherever it is interrupted.
 
-The tests fail without patches/rename-across-sets.patch, the last two without dht-reused-names.patch.
+The tests fail without patches/rename-across-sets.patch, those on reused names without dht-reused-names.patch.
 """
 
 from __future__ import annotations
@@ -10,10 +10,12 @@ import signal
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from itertools import count
+from pathlib import Path
 
 import pytest
 
-from tests.integration.bare import remount, slow_disk
+from tests.integration.bare import power_on, remount, slow_disk
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.rebalance.moves import (
     AS_USER,
@@ -35,6 +37,7 @@ RENAMER, CLIENT = CLIENTS
 DELAY = slow_disk("entrylk", 0.2) | {"cluster.eager-lock": "off"}
 """Unless locks are kept, each step of a rename begins with one. So a test can stop the client between two."""
 ATTEMPTS = 5
+LAYOUT = "trusted.glusterfs.dht"
 
 
 @pytest.fixture(scope="module")
@@ -99,7 +102,7 @@ def prepared(pool: Pool, name: str, target: str) -> Rename:
     """Prepares a rename in a new folder. The new name is "free", or a file with the contents "old" has it.
     That file is on `THERE`. Its name belongs there too, unless it is "misplaced"."""
     pool.shell(RENAMER, f"mkdir -m 777 /m/{name}")
-    for number in count():
+    for number in count(10):  # a brick does not tell freed names of one letter apart
         pool.shell(RENAMER, f"touch /m/{name}/{number}")
         here, there = (os.listdir(pool.files(one[0]) / "data/brick" / name) for one in (HERE, THERE))
         if len(here) > 1 and there:
@@ -236,3 +239,61 @@ def test_a_power_cut_gives_no_name_back_that_a_folder_has_taken(
     folder.run(RENAMER, script)
     cut_one_set(pool, THERE)
     assert len({os.getxattr(folder.on(node) / folder.file, "trusted.gfid") for node in NODES}) == 1
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("removal", ["rmdir $F", "mv $F former"], ids=["rmdir", "mv"])
+def test_a_power_cut_gives_a_folder_no_name_back_that_a_file_has_taken(
+    pool: Pool, name: str, removal: str
+) -> None:
+    folder = prepared(pool, name, "free").folder
+    folder.run(RENAMER, "rm $F && mkdir $F")
+    for node in THERE:
+        pool.stop_syncs(node)
+    folder.run(RENAMER, f"{removal} && touch $F")
+    cut_one_set(pool, THERE)
+    assert [node for node in NODES if (folder.on(node) / folder.file).exists()] == list(HERE)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("layout", ["comes", "is-awaited"])
+def test_a_power_cut_undoes_no_removal_if_a_new_layout_may_give_the_name_to_another_set(
+    pool: Pool, name: str, layout: str
+) -> None:
+    """A real growth would sync the disks by chance. So the test changes the ranges on the bricks."""
+    rename = prepared(pool, name, "taken")
+    folder = rename.folder
+    if layout == "is-awaited":
+        for node in NODES:
+            last = b"\xff" if node in THERE else b"\0"
+            os.setxattr(
+                folder.on(node), LAYOUT, os.getxattr(folder.on(node), LAYOUT)[:8] + bytes(4) + last * 4
+            )
+    for node in THERE:
+        pool.stop_syncs(node)
+    if layout == "comes":
+        folder.run(RENAMER, f"rm {rename.to}")
+        for node in HERE:  # the other client's first lookup writes a new one
+            os.removexattr(folder.on(node), LAYOUT)
+    folder.run(CLIENT, f"rm -f {rename.to}")
+    cut_one_set(pool, THERE)
+    rename.assert_files({folder.file: "new"})
+
+
+@pytest.mark.thorough
+def test_a_power_cut_during_the_rename_that_reuses_a_name_leaves_it_to_one_file(tmp_path: Path) -> None:
+    """Unlike `mv`, a plain rename may replace a file. So it used to go on without the set of the new name."""
+    with two_sets(tmp_path, DELAY | slow_disk("link", 2)) as pool:
+        rename = prepared(pool, "folder", "taken")
+        folder = rename.folder
+        for node in THERE:
+            pool.stop_syncs(node)
+        script = f"rm {rename.to} && python3 -c 'import os, sys; os.rename(*sys.argv[1:])' $F {rename.to}"
+        with folder.start(RENAMER, script):
+            wait_for("the rename has begun", (folder.on(THERE[0]) / folder.file).exists)
+            pool.cut_power(*THERE)
+            power_on(pool, *THERE)
+        for node in CLIENTS:
+            remount(pool, node, bricks=len(NODES))
+        assert "new" in folder.run(CLIENT, "cat *").split()
+        assert len({file.read_text() for file in data_files(folder) if file.name == rename.to}) <= 1

@@ -10,9 +10,10 @@
 /* Keeps a power cut from giving a name back to a file here, after a file on
  * another set has taken it.
  *
- * A name that belongs on this set gets a link file first, and a folder is made
- * on all sets. Both wait for the removal to be on the disk. Of any other name
- * this brick would hear no more, so DHT has its removal synced at once. */
+ * The next entry of a name that belongs on this set begins here, if only as a
+ * link file. That step waits for the removal to be on the disk, and so does a
+ * new layout of the folder. Of any other name this brick would hear no more, so
+ * DHT has its removal synced at once. */
 
 #include <stdatomic.h>
 
@@ -23,20 +24,30 @@
 
 #define SLOTS 65536
 
-/* By a name's hash: how many syncs had begun at its last removal. A collision,
- * or a start of the brick, only costs a sync. */
+/* By the hash of a name, or of a folder for all its names: how many syncs had
+ * begun at the last removal. A collision, or a start of the brick, only costs a
+ * sync. */
 static _Atomic uint64_t freed[SLOTS];
 static _Atomic uint64_t begun;
 static _Atomic uint64_t ended; /* the number of a sync that has */
 
 static _Atomic uint64_t *
-posix_slot_of(loc_t *loc)
+posix_slot_of(uuid_t folder, const char *name)
 {
-    const char *name = loc->name ?: "";
-    uint32_t hash = SuperFastHash(name, strlen(name)) ^
-                    SuperFastHash((char *)loc->pargfid, sizeof(uuid_t));
+    uint32_t hash = SuperFastHash((char *)folder, sizeof(uuid_t));
 
+    if (name)
+        hash ^= SuperFastHash(name, strlen(name));
     return &freed[hash % SLOTS];
+}
+
+static void
+posix_note_removal(_Atomic uint64_t *slot)
+{
+    uint64_t former = *slot;
+
+    while (!atomic_compare_exchange_weak(slot, &former, begun))
+        continue;
 }
 
 static int
@@ -55,28 +66,29 @@ int
 posix_name_freed(xlator_t *this, loc_t *loc, struct iatt *attr, dict_t *xdata,
                  int *op_errno)
 {
-    _Atomic uint64_t *slot = posix_slot_of(loc);
-    uint64_t former = *slot;
-
-    if (IS_DHT_LINKFILE_MODE(attr))
+    if (!IA_ISDIR(attr->ia_type) && IS_DHT_LINKFILE_MODE(attr))
         return 0;
-    while (!atomic_compare_exchange_weak(slot, &former, begun))
-        continue;
+    posix_note_removal(posix_slot_of(loc->pargfid, loc->name));
+    posix_note_removal(posix_slot_of(loc->pargfid, NULL));
     return xdata && dict_get_sizen(xdata, GF_SYNC_REMOVAL)
                ? posix_sync_removals(this, op_errno)
                : 0;
 }
 
-/* After the file `attr` has got that name. Returns 0, or -1 with an error. */
+/* Before an entry on another set gets that name. Returns likewise. */
 int
-posix_name_taken(xlator_t *this, loc_t *loc, struct iatt *attr, int *op_errno)
+posix_name_taken(xlator_t *this, loc_t *loc, int *op_errno)
 {
-    struct posix_private *priv = this->private;
-    gf_boolean_t is_elsewhere = IA_ISDIR(attr->ia_type)
-                                    ? priv->staying_sets > 1
-                                    : IS_DHT_LINKFILE_MODE(attr);
+    return *posix_slot_of(loc->pargfid, loc->name) >= ended
+               ? posix_sync_removals(this, op_errno)
+               : 0;
+}
 
-    return is_elsewhere && *posix_slot_of(loc) >= ended
+/* Before names of that folder may belong on another set. Returns likewise. */
+int
+posix_layout_changes(xlator_t *this, uuid_t folder, int *op_errno)
+{
+    return *posix_slot_of(folder, NULL) >= ended
                ? posix_sync_removals(this, op_errno)
                : 0;
 }
