@@ -37,7 +37,8 @@ def pool(tmp_path_factory):
 @pytest.fixture
 def names(pool):
     names = [secrets.token_hex(4) for _ in range(FILES)]
-    await_bricks(pool, WRITER, len(NODES))
+    for client in CLIENTS:
+        await_bricks(pool, client, len(NODES))
     pool.shell(WRITER, f"cd /m; printf {OLD.decode()} | tee {' '.join(names)}")
     return names
 
@@ -89,19 +90,29 @@ def test_the_heal_keeps_what_a_reader_got(pool, names):
     assert on_mount(pool, names) == healed(pool, names)
 
 
-def test_the_choice_blames_no_copy_while_another_is_away(pool, names):
+def test_the_choice_blames_no_copy_that_is_present(pool, names):
     """Copies that blamed each other would keep the leader from replacing a dead node."""
     abandon_write(pool, names, offset=len(OLD))
     with bricks_away(pool, READER, (3,), "brick"):
         assert on_mount(pool, names) == FILES * [OLD + b"last"]
-        for node in NODES:
-            assert scan(str(pool.files(node) / "data/brick")).blamed <= {ANYBODY}
+        blamed = [scan(str(pool.files(node) / "data/brick")).blamed - {ANYBODY} for node in NODES]
+        assert blamed == [{"data-client-2"}, set(), set()]
     assert healed(pool, names) == FILES * [OLD + b"last"]
 
 
-def test_a_reader_discards_no_write_of_a_copy_that_is_away(pool, names):
-    """The others may have lost that write with their power, after it was acknowledged."""
+def test_a_copy_that_returns_does_not_change_what_a_reader_got(pool, names):
     abandon_write(pool, names, offset=len(OLD))
+    with bricks_away(pool, READER, (HOLDER,), "brick"):
+        assert on_mount(pool, names) == FILES * [OLD]
+    assert on_mount(pool, names) == healed(pool, names) == FILES * [OLD]
+
+
+def test_a_reader_discards_no_write_that_only_an_absent_copy_may_have_kept(pool, names):
+    """The others have restarted, and may have lost that write with their power after it was acknowledged."""
+    abandon_write(pool, names, offset=len(OLD))
+    for node in (1, 3):
+        with bricks_away(pool, READER, (node,), "brick"):
+            pass
     with bricks_away(pool, READER, (HOLDER,), "brick"):
         assert on_mount(pool, names) == FILES * [OLD]
     assert healed(pool, names) == FILES * [OLD + b"last"]
@@ -166,6 +177,20 @@ def test_a_reader_gives_all_copies_the_attributes_that_only_one_got(pool, names,
     assert [name for name in names if not has_it(pool.files(READER) / "m" / name)] == []
     for node in NODES:
         assert all(has_it(pool.files(node) / "data/brick" / name) for name in names)
+
+
+def test_a_witness_keeps_the_choice_for_a_copy_that_returns(tmp_path):
+    names = ["read", "written"]
+    with shared_volume(tmp_path, "1x3", {"cluster.self-heal-daemon": "off"}, arbiter=True) as pool:
+        pool.shell(WRITER, f"cd /m; printf {OLD.decode()} | tee {' '.join(names)}")
+        abandon_write(pool, names, offset=len(OLD))
+        with bricks_away(pool, READER, (HOLDER,), "brick"):
+            assert on_mount(pool, names) == [OLD, OLD]
+            pool.shell(READER, "printf + >> /m/written")
+        assert on_mount(pool, names) == [OLD, OLD + b"+"]
+        set_options(pool, {"cluster.self-heal-daemon": "on"})
+        heal(pool, *NODES)
+        assert on_brick(pool, 1, names) == on_brick(pool, HOLDER, names) == [OLD, OLD + b"+"]
 
 
 def test_the_zeros_with_which_a_heal_extends_a_copy_reach_no_reader(tmp_path):

@@ -26,10 +26,21 @@ def test_a_name_that_awaits_the_sweep_counts_as_no_link(tmp_path):
 
 
 def test_a_copy_that_has_missed_a_link_is_not_asked_although_it_blames_others(tmp_path):
-    with shared_volume(tmp_path, "1x3", {"cluster.self-heal-daemon": "off"}) as pool:
-        pool.shell(CLIENT, "cd /m; touch other $(seq 10)")
-        with bricks_away(pool, CLIENT, [3], "brick"):
-            pool.shell(CLIENT, "cd /m; for name in $(seq 10); do ln $name link-$name; done")
-            blame(str(pool.files(3) / "data/brick"), "/other", LACKS["attributes"], ["data-client-0"])
+    """A later change gives all copies the same ctime. Without the witness, the higher count wins."""
+    with shared_volume(tmp_path, "1x3", {"cluster.self-heal-daemon": "off"}, arbiter=True) as pool:
+
+        def counts(prefix):
+            return set(pool.shell(CLIENT, f"cd /m; stat -c %h $(seq -f {prefix}%g 10)").split())
+
+        each = "cd /m; for n in $(seq 10); do {}; done".format
+        pool.shell(CLIENT, each("touch other gains$n loses$n; ln loses$n old$n"))
+        with bricks_away(pool, CLIENT, [2], "brick"):
+            pool.shell(CLIENT, each("ln gains$n new$n; rm old$n"))
+            blame(str(pool.files(2) / "data/brick"), "/other", LACKS["attributes"], ["data-client-0"])
+        for change in ("true", "chmod 600"):
+            pool.shell(CLIENT, each(f"{change} gains$n loses$n"))
+            remount(pool, CLIENT, bricks=len(NODES))
+            assert (counts("gains"), counts("loses")) == ({"2"}, {"1"})
         remount(pool, CLIENT, bricks=len(NODES))
-        assert set(pool.shell(CLIENT, "cd /m; stat -c %h $(seq 10)").split()) == {"2"}
+        with bricks_away(pool, CLIENT, [3], "brick"):
+            assert counts("gains") == {"2"}

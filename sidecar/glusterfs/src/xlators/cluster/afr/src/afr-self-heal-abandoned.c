@@ -14,8 +14,11 @@
  * by which the heal chooses among equally long files that nobody blames.
  *
  * For readers that is only a preference. The other copies have every
- * acknowledged write too, and one that was away may be the only one to have
- * kept its power. It takes part in a new choice when it returns.
+ * acknowledged write too, and the chosen one may be the next to fail.
+ *
+ * A copy that is away gets a doubt, so that it does not win when it returns.
+ * But it may be the only one to have kept its power. Unless that is ruled out,
+ * it takes part in a new choice.
  *
  * A change of attributes leaves no mark. The first lookup that sees one heals
  * the copies from the one that has changed last. */
@@ -24,6 +27,7 @@
 #include "afr-self-heal.h"
 #include "afr-transaction.h"
 #include <glusterfs/cached-locks.h>
+#include <glusterfs/volume-clock.h>
 
 /* A dirty counter has the copy's rank above the number of unfinished writes. */
 #define RANK (1 << 16)
@@ -114,10 +118,40 @@ afr_chosen_copies(afr_private_t *priv, struct afr_reply *replies,
     return chosen ?: afr_foremost_copies(priv, replies, readable);
 }
 
-/* Returns by how many ranks the copy `best` must rise, or 0 if no write is
- * abandoned or that copy is chosen already. */
-static int
-afr_missing_ranks(xlator_t *this, struct afr_reply *replies, int *best)
+void
+afr_note_child_up(afr_private_t *priv)
+{
+    priv->last_child_up = gf_clock_uptime();
+}
+
+/* Whether we have been connected to the copy since before its last write, so
+ * that no power cut has undone any. utimes() could feign such a write, but
+ * leaves a mark while a copy is away. */
+static gf_boolean_t
+afr_has_kept_power(xlator_t *this, struct afr_reply *reply)
+{
+    afr_private_t *priv = this->private;
+    struct iatt *own = &reply->poststat;
+    int64_t since = gf_clock_now() - (gf_clock_uptime() - priv->last_child_up);
+    struct iatt connected = {.ia_ctime = since / GF_SEC_IN_NS,
+                             .ia_ctime_nsec = since % GF_SEC_IN_NS};
+
+    return afr_has_changed_later(own, &connected) &&
+           own->ia_mtime >= connected.ia_ctime &&
+           !afr_is_pending_set(this, reply->xdata, AFR_METADATA_TRANSACTION);
+}
+
+typedef struct {
+    int best;    /* the copy to choose */
+    int ranks;   /* by how many it must rise */
+    int absent;  /* the copy to doubt, or -1 */
+    int doubter; /* the third copy */
+} afr_settlement_t;
+
+/* Returns whether a write is abandoned, and the choice is not yet recorded. */
+static gf_boolean_t
+afr_plan_settlement(xlator_t *this, struct afr_reply *replies,
+                    afr_settlement_t *plan)
 {
     afr_private_t *priv = this->private;
     int count = priv->child_count;
@@ -125,17 +159,16 @@ afr_missing_ranks(xlator_t *this, struct afr_reply *replies, int *best)
     unsigned char *accused = alloca0(count);
     int **matrix = ALLOC_MATRIX(count, int);
     gf_boolean_t is_abandoned = _gf_false;
-    int missing = 0;
+    int best = -1;
 
     for (int i = 0; i < count; i++)
         rivals[i] = afr_has_replied(&replies[i]);
     if (!afr_has_quorum(rivals, priv, NULL))
-        return 0;
+        return _gf_false;
     afr_selfheal_extract_xattr(this, replies, AFR_DATA_TRANSACTION, NULL,
                                matrix);
     afr_accused_fill(priv, matrix, rivals, accused);
 
-    *best = -1;
     for (int i = 0; i < count; i++) {
         int32_t dirty = afr_dirty_in(&replies[i]);
 
@@ -144,17 +177,90 @@ afr_missing_ranks(xlator_t *this, struct afr_reply *replies, int *best)
             continue;
         /* All copies are marked from before a write until after it. */
         if (dirty <= 0)
-            return 0;
+            return _gf_false;
         is_abandoned |= dirty % RANK > afr_locks_in(&replies[i]);
-        if (*best < 0 || afr_has_seen_more(&replies[i], &replies[*best]))
-            *best = i;
+        if (best < 0 || afr_has_seen_more(&replies[i], &replies[best]))
+            best = i;
     }
-    for (int i = 0; is_abandoned && i < count; i++) {
-        if (rivals[i] && i != *best)
-            missing = max(missing, afr_dirty_in(&replies[i]) / RANK + 1 -
-                                       afr_dirty_in(&replies[*best]) / RANK);
+    if (!is_abandoned)
+        return _gf_false;
+
+    *plan = (afr_settlement_t){.best = best, .absent = -1, .doubter = -1};
+    for (int i = 0; i < count; i++) {
+        struct afr_reply *reply = &replies[i];
+
+        if (i == best)
+            continue;
+        if (rivals[i])
+            plan->ranks = max(plan->ranks,
+                              afr_dirty_in(reply) / RANK + 1 -
+                                  afr_dirty_in(&replies[best]) / RANK);
+        if (afr_has_replied(reply))
+            plan->doubter = i;
+        else if (!accused[i] && !AFR_IS_ARBITER_BRICK(priv, i) &&
+                 (!reply->valid || reply->op_errno == ENOTCONN))
+            plan->absent = i;
     }
-    return missing;
+    if (plan->doubter < 0 || !afr_has_kept_power(this, &replies[best]))
+        plan->absent = -1;
+    return plan->ranks || plan->absent >= 0;
+}
+
+/* Adds `amount` to what `holder` has against the contents of `sink`. Returns 0
+ * or an error. */
+static int
+afr_mark_contents(call_frame_t *frame, inode_t *inode, int holder, int sink,
+                  int32_t amount)
+{
+    afr_private_t *priv = frame->this->private;
+    int32_t counters[AFR_NUM_CHANGE_LOGS] = {0};
+    dict_t *mark = dict_new();
+    int ret = 0;
+
+    if (!mark)
+        return -ENOMEM;
+    counters[afr_index_for_transaction_type(AFR_DATA_TRANSACTION)] = htobe32(
+        amount);
+    ret = dict_set_static_bin(mark, priv->pending_key[sink], counters,
+                              sizeof(counters))
+              ?: afr_selfheal_post_op(frame, frame->this, inode, holder, mark,
+                                      NULL);
+    dict_unref(mark);
+    return ret;
+}
+
+static int
+afr_raise_rank(call_frame_t *frame, inode_t *inode, afr_settlement_t *plan)
+{
+    dict_t *mark = gf_dirty_mark(plan->ranks * RANK);
+    int ret = 0;
+
+    if (!mark)
+        return -ENOMEM;
+    ret = afr_selfheal_post_op(frame, frame->this, inode, plan->best, mark,
+                               NULL);
+    dict_unref(mark);
+    return ret;
+}
+
+/* The chosen copy is synced first, so that it loses no write later either. It
+ * gets no mark, which after its power cut would rank it above the absent copy
+ * for all files. The one doubt weighs less than the marks of that ranking. */
+static int
+afr_doubt_absent(call_frame_t *frame, inode_t *inode, afr_settlement_t *plan)
+{
+    afr_private_t *priv = frame->this->private;
+    fd_t *fd = fd_anonymous(inode);
+    int ret = 0;
+
+    if (!fd)
+        return -ENOMEM;
+    ret = syncop_fsync(priv->children[plan->best], fd, 0, NULL, NULL, NULL,
+                       NULL);
+    fd_unref(fd);
+    return ret
+               ?: afr_mark_contents(frame, inode, plan->doubter, plan->absent,
+                                    AFR_DOUBT);
 }
 
 /* The replies must have been read under the file's lock. Returns whether their
@@ -165,18 +271,19 @@ afr_settle_locked(call_frame_t *frame, inode_t *inode,
 {
     xlator_t *this = frame->this;
     afr_private_t *priv = this->private;
-    int best = -1;
-    int missing = afr_missing_ranks(this, replies, &best);
-    dict_t *mark = missing ? gf_dirty_mark(missing * RANK) : NULL;
+    afr_settlement_t plan;
     int ret = 0;
 
-    if (!mark)
+    if (!afr_plan_settlement(this, replies, &plan))
         return _gf_false;
-    ret = afr_selfheal_post_op(frame, this, inode, best, mark, NULL);
+    if (plan.ranks)
+        ret = afr_raise_rank(frame, inode, &plan);
+    if (!ret && plan.absent >= 0)
+        ret = afr_doubt_absent(frame, inode, &plan);
     gf_log(this->name, ret ? GF_LOG_WARNING : GF_LOG_INFO,
            "%s has an unfinished write, choosing the copy on %s: %s",
-           uuid_utoa(inode->gfid), priv->children[best]->name, strerror(-ret));
-    dict_unref(mark);
+           uuid_utoa(inode->gfid), priv->children[plan.best]->name,
+           strerror(-ret));
     return !ret;
 }
 
@@ -201,21 +308,12 @@ static int
 afr_blame_contents(call_frame_t *frame, inode_t *inode, int sink)
 {
     afr_private_t *priv = frame->this->private;
-    int32_t counters[AFR_NUM_CHANGE_LOGS] = {0};
-    dict_t *mark = dict_new();
-    int ret = -ENOMEM;
+    int ret = 0;
 
-    counters[afr_index_for_transaction_type(AFR_DATA_TRANSACTION)] = htobe32(1);
-    if (mark)
-        ret = dict_set_static_bin(mark, priv->pending_key[sink], counters,
-                                  sizeof(counters));
     for (int i = 0; !ret && i < priv->child_count; i++) {
         if (i != sink)
-            ret = afr_selfheal_post_op(frame, frame->this, inode, i, mark,
-                                       NULL);
+            ret = afr_mark_contents(frame, inode, i, sink, 1);
     }
-    if (mark)
-        dict_unref(mark);
     return ret;
 }
 
@@ -250,7 +348,7 @@ afr_seems_abandoned(xlator_t *this, struct afr_reply *replies)
 {
     afr_private_t *priv = this->private;
     unsigned char *gfid = NULL;
-    int best = -1;
+    afr_settlement_t plan;
 
     for (int i = 0; i < priv->child_count; i++) {
         if (!afr_dirty_in(&replies[i]))
@@ -259,7 +357,7 @@ afr_seems_abandoned(xlator_t *this, struct afr_reply *replies)
             return NULL;
         gfid = replies[i].poststat.ia_gfid;
     }
-    return gfid && afr_missing_ranks(this, replies, &best) ? gfid : NULL;
+    return gfid && afr_plan_settlement(this, replies, &plan) ? gfid : NULL;
 }
 
 /* Needs a synctask. Returns 0 or an error. */
