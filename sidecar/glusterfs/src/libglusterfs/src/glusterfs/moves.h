@@ -32,8 +32,8 @@
 
 /* -- names that a file on another set may take */
 
-/* In an unlink or a rename: the old name belongs on another set, where the next
- * file would get it. So its removal must be on the disk before the reply. */
+/* In an unlink, rmdir or rename: the next entry of the old name may be made on
+ * another set. So its removal must be on the disk before the reply. */
 #define GF_SYNC_REMOVAL "glusterfs.sync-removal"
 
 /* -- modes */
