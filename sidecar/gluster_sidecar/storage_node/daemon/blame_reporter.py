@@ -40,7 +40,7 @@ class BlameReporter:
     file: Path = Path(BLAMES_FILE)
     clock: Callable[[], float] = now
     names: Callable[[], Iterable[str]] = tuple
-    """Returns the client names of the volume's bricks."""
+    """Returns the client names of the own replica set. A mark of any other is left from a removed brick."""
     oldest: float | None = None
     """Since when the oldest entry on any brick has blamed others; None: there is none."""
     _since: dict[str, dict[str, float]] = field(default_factory=dict)

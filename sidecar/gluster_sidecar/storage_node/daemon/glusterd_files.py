@@ -48,11 +48,25 @@ def clients(state: Path, volume: str) -> dict[str, str]:
 def is_arbiter(state: Path, volume: str, host: str) -> bool:
     """Whether that node's brick is an arbiter: the last of its set, without file contents."""
     info = _read(state / "vols" / volume / "info")
-    if info.get("arbiter_count", "0") == "0":
-        return False
-    replica = int(info.get("replica_count", "3"))
-    own = [key for key, brick in info.items() if key.startswith("brick-") and brick.startswith(f"{host}:")]
-    return any((int(key.removeprefix("brick-")) + 1) % replica == 0 for key in own)
+    has_arbiters = info.get("arbiter_count", "0") != "0"
+    return has_arbiters and any(one[-1].startswith(f"{host}:") for one in _replica_sets(info))
+
+
+def clients_of_set(state: Path, volume: str, host: str) -> list[str]:
+    """Returns the client names of the bricks in that node's replica set."""
+    folder = state / "vols" / volume
+    sets = _replica_sets(_read(folder / "info"))
+    own = [brick for one in sets if any(each.startswith(f"{host}:") for each in one) for brick in one]
+    return [name for brick in own if (name := _read(folder / "bricks" / brick).get("brick-id"))]
+
+
+def _replica_sets(info: dict[str, str]) -> list[list[str]]:
+    """Returns the names of the bricks' files, set by set."""
+    sets, replica = dict[int, list[str]](), int(info.get("replica_count") or 3)
+    for key, brick in info.items():
+        if key.startswith("brick-"):
+            sets.setdefault(int(key.removeprefix("brick-")) // replica, []).append(brick)
+    return [*sets.values()]
 
 
 def set_aside_unreadable(state: Path, own_host: str) -> list[str]:

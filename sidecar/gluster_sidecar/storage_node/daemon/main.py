@@ -53,7 +53,14 @@ from .crash_cleanup import blamed_bricks, remove_half_made
 from .dirty_marking import DirtyMarker
 from .disk_probe import DiskProbe
 from .glusterd import GlusterdHandle, configuration, end_bricks, supervise
-from .glusterd_files import clients, is_arbiter, renew_volume_files, repair_state, set_aside_obsolete
+from .glusterd_files import (
+    clients,
+    clients_of_set,
+    is_arbiter,
+    renew_volume_files,
+    repair_state,
+    set_aside_obsolete,
+)
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
 from .lock_waits import LockWaits
 from .own_disk import check_disk, place_state
@@ -139,7 +146,7 @@ def main() -> int:
     probe = DiskProbe(disk / PROBE, took=partial(latency.record, Path(DISK_LATENCY_FILE)))
     reporter = BlameReporter(
         lambda: liveness.running_bricks(liveness.find_processes()),
-        names=lambda: clients(state, settings.volume_name).values(),
+        names=partial(clients_of_set, state, settings.volume_name, own_host),
     )
     watchdog = shd_watchdog.HealWatchdog(lambda: reporter.oldest)
     watcher = liveness.Watcher(

@@ -19,7 +19,7 @@ from gluster_sidecar.contract import Marked
 from gluster_sidecar.storage_node.daemon import checkpoint, crash_cleanup, dirty_marking
 from gluster_sidecar.storage_node.daemon.blame import as_doubt
 from gluster_sidecar.storage_node.daemon.checkpoint import Checkpointer, boot_token
-from gluster_sidecar.storage_node.daemon.glusterd_files import is_arbiter
+from gluster_sidecar.storage_node.daemon.glusterd_files import clients_of_set, is_arbiter
 
 from tests.sidecar.world import brick
 from tests.waiting import wait_for
@@ -167,6 +167,17 @@ def test_the_last_brick_of_each_set_is_an_arbiter(tmp_path: Path, number: int, e
         info = f"count=6\nreplica_count=3\narbiter_count={arbiters}\n{bricks}"
         (folder / "info").write_text(info)
         assert is_arbiter(tmp_path, "data", f"gluster-{number}.x") is (expected and arbiters == "1")
+
+
+def test_a_node_finds_the_client_names_of_its_own_set(tmp_path):
+    (bricks := tmp_path / "vols/data/bricks").mkdir(parents=True)
+    info = "replica_count=2\n"
+    for place, number in enumerate((1, 4, 2, 3)):
+        info += f"brick-{place}=gluster-{number}.x:-data-brick\n"
+        (bricks / f"gluster-{number}.x:-data-brick").write_text(f"brick-id=data-client-{number}\n")
+    (bricks.parent / "info").write_text(info)
+    assert clients_of_set(tmp_path, "data", "gluster-4.x") == ["data-client-1", "data-client-4"]
+    assert clients_of_set(tmp_path, "data", "gluster-5.x") == []
 
 
 def test_a_replaced_copy_lacks_nothing(disk: Path) -> None:
