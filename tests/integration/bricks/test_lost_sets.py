@@ -132,7 +132,8 @@ def test_all_that_the_other_set_has_is_usable_again(pool):
         folder.chmod(0o2751)
         os.setxattr(folder, "user.colour", b"blue")
         os.setxattr(folder, "system.posix_acl_default", files.ACL)
-    left = pool.shell(3, r"cd /data/brick; find * \( -type d -o -size +0 \)").split()
+    brick, _ = bricks(pool)[3]  # a creation of the volume that has to be repeated takes another folder
+    left = pool.shell(3, rf"cd {brick}; find * \( -type d -o -size +0 \)").split()
     expected = {path: facts for path, facts in without_times(top).items() if path in {".", *left}}
 
     switch_off(pool, 1, 2)
