@@ -1,6 +1,6 @@
 """Machines without Kubernetes, for tests and benchmarks: namespaces that run the programs of an image.
 
-Each has an overlay of the image, and its own PID 1, mounts and network. A closed bridge joins them.
+Each has an overlay of the image, and its own PID 1, host name, mounts and network. A closed bridge joins them.
 """
 
 from __future__ import annotations
@@ -107,7 +107,7 @@ class Namespaces:
         self.processes[f"n{machine}"] = start(
             home / "init.log",
             *("nsenter", f"--net=/run/netns/{self.network(machine)}"),
-            *("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"),
+            *("unshare", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"),
             *("bash", "-c", script),
         )
         wait_for(f"machine {machine} has booted", lambda: self._has_booted(machine), BOOT_SECONDS)
@@ -129,7 +129,7 @@ class Namespaces:
 
     def into(self, machine: int) -> tuple[str, ...]:
         """Returns the `nsenter` arguments that enter a machine."""
-        return "-t", str(self.pid(machine)), "--mount", "--net", "--pid", "--root", "--wd=/"
+        return "-t", str(self.pid(machine)), "--mount", "--uts", "--net", "--pid", "--root", "--wd=/"
 
     def files(self, machine: int) -> Path:
         """Returns the machine's root folder, as the host sees it."""
