@@ -161,23 +161,21 @@ def test_a_snapshot_is_taken_while_a_copy_is_down_and_before_its_heal(claims):
 
 
 @pytest.mark.thorough
-def test_the_mark_of_a_deleted_file_voids_no_stamp(claims):
-    # A pod's client would also report to the meter, whose mark only the heal daemon removes.
-    top = claims.provisioner.store.folder(claims.new(SIZE).id) / "data"
-    for name in ("file", "deleted"):
-        (top / name).write_text("old")
-    claims.pool.gluster(1, "volume", "heal", "data", "disable")
-    with bricks_away(claims.pool, A, (1, 3), "brick"), (top / "deleted").open("r+b") as file:
-        file.write(b"new")
-        file.flush()
-        os.fsync(file.fileno())
-    claims.await_bricks()
-    wait_for("the stamps are not trusted", lambda: tree.UNSURE in stamps(top).values())
-    (top / "deleted").unlink()
-    try:
+def test_the_mark_of_a_deleted_file_voids_no_stamp(tmp_path):
+    # A pod's client, also of an earlier test, would report to a meter, whose mark only a heal removes.
+    with claims_on(tmp_path, "2x2") as claims:
+        top = claims.provisioner.store.folder(claims.new(SIZE).id) / "data"
+        for name in ("file", "deleted"):
+            (top / name).write_text("old")
+        claims.pool.gluster(1, "volume", "heal", "data", "disable")
+        with bricks_away(claims.pool, A, (1, 3), "brick"), (top / "deleted").open("r+b") as file:
+            file.write(b"new")
+            file.flush()
+            os.fsync(file.fileno())
+        claims.await_bricks()
+        wait_for("the stamps are not trusted", lambda: tree.UNSURE in stamps(top).values())
+        (top / "deleted").unlink()
         wait_for("they are trusted again", lambda: tree.UNSURE not in stamps(top).values())
-    finally:
-        claims.pool.gluster(1, "volume", "heal", "data", "enable")
 
 
 @pytest.mark.thorough
