@@ -178,3 +178,17 @@ def test_a_link_file_never_looks_like_a_file_while_it_heals(folder: Misplaced) -
         os.killpg(heals.pid, signal.SIGKILL)
     assert healed()
     assert seen == {True}
+
+
+def test_a_stale_link_file_of_the_old_name_does_not_stop_a_rename(folder):
+    """The name belongs on set b after a new layout. Its link file on set a outlives the file."""
+    layout = "trusted.glusterfs.dht"
+    for a, b in zip(folder.copies("a"), folder.copies("b"), strict=True):
+        of_a, of_b = os.getxattr(a, layout), os.getxattr(b, layout)
+        os.setxattr(a, layout, of_b)
+        os.setxattr(b, layout, of_a)
+    folder.run(CLIENT, f"echo new > {folder.other} && mv {folder.other} $F")
+    assert all(is_link_file(place / folder.file) for place in folder.copies("a"))
+    renames = "for name in $(seq 100 120); do mv $0 $name && mv $name $0 || exit; done"
+    folder.run(CLIENT, f"chmod 1777 . && chown 1000 $F && {AS_USER} sh -c '{renames}' $F")
+    assert data_files(folder) == {f"b/{folder.file}": b"new\n"}
