@@ -1,6 +1,7 @@
 """Machines without Kubernetes, for tests and benchmarks: namespaces that run the programs of an image.
 
-Each has an overlay of the image, and its own PID 1, host name, mounts and network. A closed bridge joins them.
+Each has an overlay of the image, and its own PID 1, host name, mounts and network. A closed bridge joins
+them.
 """
 
 from __future__ import annotations
