@@ -187,8 +187,9 @@ def test_a_stale_link_file_of_the_old_name_does_not_stop_a_rename(folder):
         of_a, of_b = os.getxattr(a, layout), os.getxattr(b, layout)
         os.setxattr(a, layout, of_b)
         os.setxattr(b, layout, of_a)
-    folder.run(CLIENT, f"echo new > {folder.other} && mv {folder.other} $F")
+    # That mount has not seen the folder, so it cannot know the former layout.
+    folder.run(MOVER, f"echo new > {folder.other} && mv {folder.other} $F")
     assert all(is_link_file(place / folder.file) for place in folder.copies("a"))
     renames = "for name in $(seq 100 120); do mv $0 $name && mv $name $0 || exit; done"
-    folder.run(CLIENT, f"chmod 1777 . && chown 1000 $F && {AS_USER} sh -c '{renames}' $F")
+    folder.run(MOVER, f"chmod 1777 . && chown 1000 $F && {AS_USER} sh -c '{renames}' $F")
     assert data_files(folder) == {f"b/{folder.file}": b"new\n"}
