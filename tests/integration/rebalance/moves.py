@@ -7,7 +7,7 @@ import re
 import signal
 import stat
 import subprocess
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -17,9 +17,11 @@ from gluster_sidecar.contract.volume_options import COMMON
 from tests.integration.bare import bare, become_peers, mount, power_on, remount, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
+from tests.simulation.pool import host
 
 MIGRATE = "setfattr -n trusted.distribute.migrate-data -v force -h $F"
 REBALANCE = ("volume", "rebalance", "data")
+LAYOUT = "trusted.glusterfs.dht"
 LINK_FILE = 0o1000
 """The mode of a DHT link file."""
 AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups"
@@ -99,6 +101,19 @@ def cut_one_set(pool: Pool, cut: tuple[int, ...]) -> None:
 def data_files(folder: Folder) -> list[Path]:
     """Returns the files on all bricks of `two_sets`, without DHT's link files."""
     return [file for node in NODES for file in folder.on(node).iterdir() if not is_link_file(file)]
+
+
+def swap_layouts(ones: Iterable[Path], others: Iterable[Path]) -> None:
+    """Swaps the hash ranges of two replica sets, given their copies of a folder."""
+    for one, other in zip(ones, others, strict=True):
+        ranges = os.getxattr(one, LAYOUT)
+        os.setxattr(one, LAYOUT, os.getxattr(other, LAYOUT))
+        os.setxattr(other, LAYOUT, ranges)
+
+
+def removal_of(nodes: Iterable[int], folder: str = "brick") -> tuple[str, ...]:
+    """Returns the command that removes the brick in that folder of each node, without `start`."""
+    return ("volume", "remove-brick", "data", *(f"{host(node)}:/data/{folder}" for node in nodes))
 
 
 def has_ended(pool: Pool, task: Sequence[str]) -> bool:

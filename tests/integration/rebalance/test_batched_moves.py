@@ -42,6 +42,7 @@ from tests.integration.rebalance.moves import (
     Folder,
     cut_one_set,
     data_files,
+    removal_of,
     run_to_end,
     two_sets,
 )
@@ -131,7 +132,7 @@ def test_files_that_are_in_use_lose_nothing(tmp_path: Path) -> None:
         for name in names:
             (folders[0] / name).write_text(name)
         users = [threads.submit(use, folder) for folder in folders * 2]
-        removal = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in COPY))
+        removal = removal_of(COPY)
         try:
             run_to_end(pool, removal)
             pool.gluster(1, *removal, "stop")

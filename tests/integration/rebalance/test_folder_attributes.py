@@ -12,8 +12,7 @@ from gluster_sidecar.contract.volume_options import COMMON
 from tests.integration.bare import add_set, await_bricks, bare, become_peers, start_volume
 from tests.integration.rebalance.attributes import DEFAULT, attributes, with_acls
 from tests.integration.rebalance.move_steps import ACL, CLIENT, COPY, SOURCE
-from tests.integration.rebalance.moves import REBALANCE, run_to_end, two_sets
-from tests.simulation.pool import host
+from tests.integration.rebalance.moves import REBALANCE, removal_of, run_to_end, two_sets
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -37,7 +36,7 @@ def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
                 add_set(pool, COPY, "new")
                 run_to_end(pool, REBALANCE)
                 assert look() == before
-            removal = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in leaving))
+            removal = removal_of(leaving)
             run_to_end(pool, removal)
             gluster(*removal, "commit")
             await_bricks(pool, CLIENT, 2)
@@ -46,7 +45,6 @@ def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
 
 def test_a_new_set_gets_the_attributes_of_folders_whose_first_set_has_left(tmp_path):
     """A folder's attributes are copied from one set. If that has left, the new one can take its place."""
-    leaving = [f"{host(node)}:/data/leaving" for node in SOURCE]
     with bare(tmp_path, *SOURCE, CLIENT) as pool:
         become_peers(pool, *SOURCE)
         start_volume(pool, *SOURCE, options=COMMON, copies=2, folders=("brick", "kept", "leaving"))
@@ -54,7 +52,7 @@ def test_a_new_set_gets_the_attributes_of_folders_whose_first_set_has_left(tmp_p
         for folder in (folders := [top / f"{parent}/{child}" for parent in range(12) for child in range(12)]):
             folder.mkdir(parents=True)
             os.setxattr(folder, "security.a", b"a")
-        run_to_end(pool, removal := ("volume", "remove-brick", "data", *leaving))
+        run_to_end(pool, removal := removal_of(SOURCE, "leaving"))
         gluster(*removal, "commit")
         add_set(pool, SOURCE, "new")
         run_to_end(pool, REBALANCE)

@@ -9,8 +9,7 @@ from contextlib import ExitStack, suppress
 import pytest
 
 from tests.integration.bare import add_set, await_bricks, bare, become_peers, bricks_away, mount, start_volume
-from tests.integration.rebalance.moves import REBALANCE, run_to_end
-from tests.simulation.pool import host
+from tests.integration.rebalance.moves import REBALANCE, removal_of, run_to_end, swap_layouts
 
 pytestmark = pytest.mark.lab
 NODES, CLIENTS = (1, 2), (3, 4)
@@ -22,7 +21,6 @@ CALLS = {
     "mkfifo": lambda name, at: os.mkfifo(name, dir_fd=at),
 }
 FOLDERS = (*CALLS, "outage")
-LAYOUT = "trusted.glusterfs.dht"
 
 
 @pytest.fixture(scope="module")
@@ -107,16 +105,12 @@ def test_a_shrink_may_change_a_layout_that_never_had_the_leaving_set(tmp_path):
         start_volume(pool, *NODES)
         for brick in ("new", "leaving"):
             add_set(pool, NODES, brick)
-        leaving = (f"{host(node)}:/data/leaving" for node in NODES)
-        run_to_end(pool, ("volume", "remove-brick", "data", *leaving))
+        run_to_end(pool, removal_of(NODES, "leaving"))
         for client in CLIENTS:
             mount(pool, client, bricks=6)
         (seen(pool) / "d").mkdir()
         stack.callback(os.close, opened := os.open(seen(pool) / "d", os.O_RDONLY))
-        for old, new in zip(copies(pool, "brick", "d"), copies(pool, "new", "d"), strict=True):
-            ranges = os.getxattr(old, LAYOUT)
-            os.setxattr(old, LAYOUT, os.getxattr(new, LAYOUT))
-            os.setxattr(new, LAYOUT, ranges)
+        swap_layouts(copies(pool, "brick", "d"), copies(pool, "new", "d"))
         for name in NAMES:
             CALLS["symlink"](name, opened)
         for name in NAMES:  # this lookup adds each missing link file

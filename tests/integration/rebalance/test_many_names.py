@@ -4,13 +4,13 @@ import pytest
 
 from tests.integration.bare import remount
 from tests.integration.commands import wait_for
+from tests.integration.rebalance.moves import removal_of
 from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NAMES, FILES = 80, "abcdefgh"
-REMOVE = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in (3, 4)))
+REMOVE = removal_of((3, 4))
 
 
 def shrink(pool):

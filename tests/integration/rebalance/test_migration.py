@@ -22,7 +22,14 @@ from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
 from tests.integration.pool import Pool
-from tests.integration.rebalance.moves import AS_USER, MIGRATE, Folder, is_link_file, stopped_move
+from tests.integration.rebalance.moves import (
+    AS_USER,
+    MIGRATE,
+    Folder,
+    is_link_file,
+    stopped_move,
+    swap_layouts,
+)
 from tests.simulation.pool import host
 from tests.waiting import PATIENCE
 
@@ -182,11 +189,7 @@ def test_a_link_file_never_looks_like_a_file_while_it_heals(folder: Misplaced) -
 
 def test_a_stale_link_file_of_the_old_name_does_not_stop_a_rename(folder):
     """The name belongs on set b after a new layout. Its link file on set a outlives the file."""
-    layout = "trusted.glusterfs.dht"
-    for a, b in zip(folder.copies("a"), folder.copies("b"), strict=True):
-        of_a, of_b = os.getxattr(a, layout), os.getxattr(b, layout)
-        os.setxattr(a, layout, of_b)
-        os.setxattr(b, layout, of_a)
+    swap_layouts(folder.copies("a"), folder.copies("b"))
     # That mount has not seen the folder, so it cannot know the former layout.
     folder.run(MOVER, f"echo new > {folder.other} && mv {folder.other} $F")
     assert all(is_link_file(place / folder.file) for place in folder.copies("a"))

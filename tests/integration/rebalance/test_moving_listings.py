@@ -15,13 +15,12 @@ import pytest
 from tests.integration.bare import add_set, await_bricks, bricks_away, remount
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
-from tests.integration.rebalance.moves import REBALANCE, has_ended, run_to_end
+from tests.integration.rebalance.moves import REBALANCE, has_ended, removal_of, run_to_end
 from tests.integration.replica_sets.listings import CLIENT, NAMES, NODES, many, on_set, volume
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
-REMOVAL = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/b" for node in NODES))
+REMOVAL = removal_of(NODES, "b")
 
 
 def grow(pool: Pool) -> None:

@@ -7,12 +7,11 @@ import pytest
 
 from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
-from tests.integration.rebalance.moves import CLIENTS, SETS, has_ended, two_sets
-from tests.simulation.pool import host
+from tests.integration.rebalance.moves import CLIENTS, SETS, has_ended, removal_of, two_sets
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 CLIENT, LEAVING = CLIENTS[0], SETS[1]
-REMOVAL = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in LEAVING))
+REMOVAL = removal_of(LEAVING)
 
 
 def test_a_file_that_takes_the_name_of_a_listed_link_file_stays(tmp_path):

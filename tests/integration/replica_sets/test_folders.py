@@ -18,6 +18,7 @@ import pytest
 from tests.integration.bare import bare, become_peers, bricks_away, mount, remount, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
+from tests.integration.rebalance.moves import removal_of
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -29,7 +30,7 @@ FOLDERS = " ".join(f"p{number % 5}/d{number}" for number in range(60))
 """A folder's layout across the sets is random, and the bug hit one folder in four."""
 OWNED = ["750 1000:1000"] * 60
 FILES = sorted(str(number) for number in range(20))
-REMOVAL = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/b" for node in NODES))
+REMOVAL = removal_of(NODES, "b")
 
 
 @pytest.fixture(scope="module")

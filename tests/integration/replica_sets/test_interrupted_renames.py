@@ -20,6 +20,7 @@ from tests.integration.pool import Pool
 from tests.integration.rebalance.moves import (
     AS_USER,
     CLIENTS,
+    LAYOUT,
     NODES,
     SETS,
     Folder,
@@ -37,7 +38,6 @@ RENAMER, CLIENT = CLIENTS
 DELAY = slow_disk("entrylk", 0.2) | {"cluster.eager-lock": "off"}
 """Unless locks are kept, each step of a rename begins with one. So a test can stop the client between two."""
 ATTEMPTS = 5
-LAYOUT = "trusted.glusterfs.dht"
 
 
 @pytest.fixture(scope="module")
