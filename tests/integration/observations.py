@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 import subprocess
+from pathlib import Path
 
 from gluster_sidecar.common.gluster.pending_index import Scan, scan
+from gluster_sidecar.common.system.brick_folders import used_bricks
 from gluster_sidecar.contract import HEALTH_PORT
 from gluster_sidecar.contract.lists import brick_lines, parse_bricks
 
@@ -54,6 +56,20 @@ def bricks(pool: Pool) -> dict[int, tuple[str, bool]]:
     wait_for("the leader names the bricks", named)
     found = (re.fullmatch(r"\d+ gluster-(\d+)\.[^:]*:(\S+) (\w+)", line) for line in lines)
     return {int(m[1]): (m[2], m[3] == "online") for m in found if m}
+
+
+def first_brick(pool: Pool, node: int) -> str:
+    """Returns the path of the first brick that has run on the node's disk. Unlike `bricks`, needs no leader.
+
+    It is not always `/data/brick`: a sidecar that repeats a failed command takes the next folder.
+    """
+    used = used_bricks(str(pool.files(node) / "data"))
+    return f"/data/{Path(used[0]).name}" if used else "/data/brick"
+
+
+def on_brick(pool: Pool, node: int) -> Path:
+    """Returns `first_brick` as the test's own process reaches it."""
+    return pool.files(node) / first_brick(pool, node)[1:]
 
 
 def spread(pool: Pool) -> bool:
@@ -106,7 +122,7 @@ def await_copies(pool: Pool, before: dict[int, str], *nodes: int) -> None:
 def await_no_marks(pool: Pool, *nodes: int) -> None:
     wait_for(
         "no copy has marks",
-        lambda: all(scan(str(pool.files(node) / "data/brick")) == Scan() for node in nodes),
+        lambda: all(scan(str(on_brick(pool, node))) == Scan() for node in nodes),
     )
 
 

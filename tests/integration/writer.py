@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import IO
 
 from tests.integration import changes
+from tests.integration.observations import on_brick
 from tests.integration.pool import Pool
 
 MANY = 60
@@ -61,9 +62,9 @@ def writer(pool: Pool, node: int, folder: str, seed: int, renames: str = "any") 
             process.kill()
 
 
-def copy_of(pool: Pool, node: int, folder: str) -> Tree:
-    """Returns the contents of a folder on a brick, in the format of `Writer.there`."""
-    root = pool.files(node) / "data" / folder
+def copy_of(pool: Pool, node: int, folder: str, brick: str = "") -> Tree:
+    """Returns the contents of a folder on a brick, by default the first, in the format of `Writer.there`."""
+    root = (pool.files(node) / "data" / brick if brick else on_brick(pool, node)) / folder
     return {
         str(path.relative_to(root)): (
             path.stat().st_mode & 0o7777,

@@ -14,6 +14,7 @@ from tests.integration.observations import (
     all_well,
     blame,
     fill,
+    first_brick,
     metrics,
     replaced,
     spread_over,
@@ -64,8 +65,8 @@ def test_split_brain(pool: Pool) -> None:
     unseal(pool, "f1")
     with watched(pool) as prometheus:
         for node, other in ((1, 2), (2, 1)):
-            pool.shell(node, f"printf 'version {node}' > /data/brick/f1")
-            blame(pool, node, "/data/brick/f1", other)
+            pool.shell(node, f"printf 'version {node}' > {first_brick(pool, node)}/f1")
+            blame(pool, node, f"{first_brick(pool, node)}/f1", other)
         prometheus.fires("GlusterSplitBrain", may=OUT_OF_SYNC)
         kubectl_gluster(pool, "split-brain", "/f1", "--keep", "2")
 
@@ -117,7 +118,7 @@ def test_disks_fill_up_while_a_file_cannot_be_healed(pool: Pool) -> None:
     """The faults overlap because the leader waits five real minutes before it calls a heal stuck."""
     unhealed = ("GlusterHealsStuck", "GlusterOneCopyLeft")
     with watched(pool) as prometheus:
-        pool.shell(2, "chattr +i /data/brick/f2")
+        pool.shell(2, f"chattr +i {first_brick(pool, 2)}/f2")
         pool.shell(1, f"{MOUNT} echo more >> /run/t/f2")
 
         for percent in (75, 55, 35):
@@ -137,7 +138,7 @@ def test_disks_fill_up_while_a_file_cannot_be_healed(pool: Pool) -> None:
 
         prometheus.fires("GlusterHealsStuck", may=["GlusterOneCopyLeft"], minutes=30)
         assert "/f2" in kubectl_gluster(pool, "status", status=2)
-        pool.shell(2, "chattr -i /data/brick/f2")
+        pool.shell(2, f"chattr -i {first_brick(pool, 2)}/f2")
 
 
 def test_a_growth_lacks_machines_and_a_shrink_loses_them(pool: Pool) -> None:

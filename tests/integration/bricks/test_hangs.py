@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, all_well, fill, metrics, trouble, why
+from tests.integration.observations import MOUNT, all_well, fill, first_brick, metrics, trouble, why
 from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
@@ -64,7 +64,7 @@ def test_a_brick_that_is_stopped_is_not_ready_and_is_started_again(pool: Pool, u
     wait_for("another process", lambda: process(pool, "glusterfsd") not in ("", old))
     all_well(pool)
     wait_for("metrics tell of two copies", lambda: metrics(pool, 1).get(COPIES) == 2)
-    assert "brick /data/brick did not answer for 60 s: it was killed" in events(pool)
+    assert f"brick {first_brick(pool, NODE)} did not answer for 60 s: it was killed" in events(pool)
 
 
 def test_a_brick_on_a_disk_that_hangs_is_taken_out_and_clients_go_on(pool: Pool) -> None:

@@ -19,7 +19,7 @@ from tests.effort import in_search
 from tests.integration.command import allow_operations, kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.observations import SERVER, all_well, bricks, fill, trouble
+from tests.integration.observations import SERVER, all_well, bricks, fill, first_brick, trouble
 from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -109,7 +109,7 @@ def assert_old_disk_is_kept(pool, node):
     switch_off(pool, node)
     pool.power_on(node, disk=pool.folder / f"old-{node}.img")
     pool.announce(node)
-    listing = "cd /data/brick; find * -type f | sort | xargs sha256sum"
+    listing = f"cd {first_brick(pool, node)}; find * -type f | sort | xargs sha256sum"
     old = pool.shell(node, listing)
     wait_for("it gets a new brick", lambda: bricks(pool)[node][0] not in ("/data/brick", "/data/brick-2"))
     all_well(pool)

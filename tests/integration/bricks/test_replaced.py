@@ -14,7 +14,16 @@ from gluster_sidecar.contract.witnesses import FIRST_WITNESS
 from tests.integration.bare import connected_bricks
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.observations import MOUNT, all_well, bricks, fill, state, trouble
+from tests.integration.observations import (
+    MOUNT,
+    all_well,
+    bricks,
+    fill,
+    first_brick,
+    on_brick,
+    state,
+    trouble,
+)
 from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
@@ -63,7 +72,7 @@ def test_a_client_that_still_knows_the_old_brick_cannot_write_past_the_new_one(p
         "its client calls", lambda: connections(pool) > 1 or "was replaced" in pool.shell(CUT, f"cat {LOG}")
     )
     pool.shell(CUT, "touch /run/t/late || true")
-    assert not (pool.files(STAYS) / "data/brick/late").exists()
+    assert not (on_brick(pool, STAYS) / "late").exists()
     pool.shell(CUT, "nft delete table inet test")
     pool.announce(CUT)
 
@@ -77,7 +86,8 @@ def test_a_client_that_still_knows_the_old_brick_cannot_write_past_the_new_one(p
 def test_an_old_brick_that_leaves_no_room_for_a_new_one_is_named(pool: Pool) -> None:
     wait_for("it waits as the spare did", lambda: state(pool, CUT) == "peer")
     pool.shell(STAYS, f"{MOUNT} head -c 200M /dev/urandom > /run/t/large && sync /run/t/large")
-    pool.shell(CUT, "fallocate -l 850M /data/brick/old")
+    old = first_brick(pool, CUT)
+    pool.shell(CUT, f"fallocate -l 850M {old}/old")
     said = ((CUT, "freeBytes", False), (STAYS, "usedBytes", True), (SPARE, "usedBytes", True))
     wait_for(
         "all have reported how full they are",
@@ -91,9 +101,9 @@ def test_an_old_brick_that_leaves_no_room_for_a_new_one_is_named(pool: Pool) -> 
     pool.want(STAYS, CUT, WITNESS, spares=(SPARE,), grace=1)
     wait_for("it is decided", lambda: "lacks the space" in trouble(pool) or CUT in bricks(pool))
     assert CUT not in bricks(pool)
-    pool.shell(CUT, "rm -r /data/brick")
+    pool.shell(CUT, f"rm -r {old}")
     wait_for("it has a brick again", lambda: CUT in bricks(pool))
-    assert bricks(pool)[CUT][0] != "/data/brick", "clients that name that one are refused"
+    assert bricks(pool)[CUT][0] != old, "clients that name that one are refused"
     all_well(pool)
     wait_for("nothing is in trouble", lambda: trouble(pool) == "")
     await_alike(pool)

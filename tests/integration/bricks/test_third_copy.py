@@ -10,7 +10,7 @@ from gluster_sidecar.contract.witnesses import FIRST_WITNESS as WITNESS
 from tests.effort import in_search
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.observations import MOUNT, SUM, all_well, bricks, come_back, fill, starts
+from tests.integration.observations import MOUNT, SUM, all_well, bricks, come_back, fill, first_brick, starts
 from tests.integration.pool import running
 from tests.sharing.remote import applications, numbered_lines
 
@@ -43,7 +43,7 @@ def test_no_client_writes_past_the_third_copy(pool, kind):
         pool.want(1, 2, 3, third_copy=kind)
         await_phase(pool, Phase.HELD)
         for node in (1, 2):  # as a heal daemon does that has yet to learn of the third copy
-            pool.shell(node, f"rm -f /data/brick/{INDEX}/{uuid.UUID(int=1)}")
+            pool.shell(node, f"rm -f {first_brick(pool, node)}/{INDEX}/{uuid.UUID(int=1)}")
         assert "favorite-child-policy" not in pool.gluster(1, "volume", "info")
         pool.settled(1, 2, 3)
         wait_for("the late client has got an error", late.errors)
@@ -51,7 +51,7 @@ def test_no_client_writes_past_the_third_copy(pool, kind):
         rival.finish()
         (run,) = holder.finish().values()
         assert rival.read("locked") == numbered_lines(run)
-    assert (pool.shell(3, "stat -c %s /data/brick/f1") == "0\n") == (kind == "arbiter")
+    assert (pool.shell(3, f"stat -c %s {first_brick(pool, 3)}/f1") == "0\n") == (kind == "arbiter")
     await_alike(pool)
     if kind == "full":
         wait_for("a majority decides", lambda: "favorite-child-policy" in pool.gluster(1, "volume", "info"))

@@ -8,7 +8,7 @@ from gluster_sidecar.contract.witnesses import FIRST_WITNESS as WITNESS
 from tests.integration.bare import connected_bricks
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.observations import MOUNT, SUM, all_well, bricks, fill, replaced
+from tests.integration.observations import MOUNT, SUM, all_well, bricks, fill, first_brick, replaced
 from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab]
@@ -85,8 +85,9 @@ def test_a_copy_that_returns_as_the_other_leaves_serves_no_old_contents(pool):
 @pytest.mark.thorough
 def test_a_lost_witness_is_replaced(pool):
     all_well(pool)
+    old = first_brick(pool, WITNESS)
     replaced(pool, WITNESS)
-    wait_for("it has a new brick", lambda: (new := bricks(pool)[WITNESS])[1] and new[0] != "/data/brick")
+    wait_for("it has a new brick", lambda: (new := bricks(pool)[WITNESS])[1] and new[0] != old)
     await_alike(pool)
     assert pool.shell(WITNESS, f"stat -c %s {bricks(pool)[WITNESS][0]}/f1") == "0\n"
 
@@ -99,6 +100,6 @@ def test_a_third_copy_takes_the_place_of_the_witness(pool):
     pool.want(1, 2, 3, third_copy="full")
     pool.settled(1, 2, 3)
     assert bricks(pool).keys() == {1, 2, 3}
-    assert pool.shell(3, "stat -c %s /data/brick/f1") == "20000\n"
+    assert pool.shell(3, f"stat -c %s {first_brick(pool, 3)}/f1") == "20000\n"
     assert pool.shell(1, SUM) == before
     await_alike(pool)

@@ -9,7 +9,17 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, all_well, bricks, fill, in_sync, take_as_right, trouble, why
+from tests.integration.observations import (
+    MOUNT,
+    all_well,
+    bricks,
+    fill,
+    first_brick,
+    in_sync,
+    take_as_right,
+    trouble,
+    why,
+)
 from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
@@ -75,7 +85,7 @@ def test_a_lost_disk_is_filled_again_on_a_new_path(pool: Pool, unharmed: None) -
     all_well(pool)
     assert pool.data("gluster-member-2")["uuid"] == uuid
     new = bricks(pool)[2][0]  # brick-2, or the next if a first try was refused halfway
-    assert pool.shell(2, f"ls {new} | sort") == pool.shell(1, "ls /data/brick | sort")
+    assert pool.shell(2, f"ls {new} | sort") == pool.shell(1, f"ls {first_brick(pool, 1)} | sort")
 
 
 def test_another_nodes_disk_is_not_touched(pool: Pool, unharmed: None) -> None:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, changes, sums_by_name
+from tests.integration.observations import MOUNT, changes, first_brick, sums_by_name
 from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
@@ -73,7 +73,7 @@ def test_growth_by_a_full_set_spreads_the_data(pool: Pool, sums: dict[str, str])
     pool.settled(1, 2, 3, 4)
     assert bricks(pool) == ["gluster-1", "gluster-2", "gluster-3", "gluster-4"]
     spread(pool)
-    assert int(pool.shell(3, "ls /data/brick | wc -l")) > 0
+    assert int(pool.shell(3, f"ls {first_brick(pool, 3)} | wc -l")) > 0
     assert sorted(pool.shell(1, MOUNT + "ls /run/t").split()) == sorted(sums)
     assert read(pool) == sums
 
@@ -122,14 +122,14 @@ def test_a_power_cut_and_return_heals_without_a_command(pool: Pool, sums: dict[s
     pool.power_off(2)
     pool.announce(2, ready=False)
     pool.shell(1, MOUNT + "for i in $(seq 20); do echo $i > /run/t/away$i; done")
-    assert "away" in pool.shell(1, "ls /data/brick")
+    assert "away" in pool.shell(1, f"ls {first_brick(pool, 1)}")
     assert read(pool) == sums
     before = changes(pool, (1, 2, 3, 4))
     pool.power_on(2)
     pool.announce(2)
     wait_for("node 2 serves again", lambda: pool.data("gluster-member-2").get("why", "").startswith("serves"))
-    listing = "ls /data/brick | sort"
-    wait_for("the files are healed", lambda: pool.shell(2, listing) == pool.shell(1, listing))
+    one, two = (f"ls {first_brick(pool, node)} | sort" for node in (1, 2))
+    wait_for("the files are healed", lambda: pool.shell(2, two) == pool.shell(1, one))
     assert changes(pool, (1, 2, 3, 4)) == before
 
 

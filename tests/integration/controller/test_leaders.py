@@ -11,7 +11,7 @@ from gluster_sidecar.contract import LEASE_NAME
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.observations import MOUNT, all_well, bricks, fill, replaced
+from tests.integration.observations import MOUNT, all_well, bricks, fill, first_brick, replaced
 from tests.integration.pool import Pool, running
 from tests.simulation.pool import host
 
@@ -57,6 +57,7 @@ def test_a_slow_command_keeps_the_lease_and_one_that_outlives_its_leader_does_no
     all_well(pool)
     wait_for("node 1 leads", lambda: leader(pool) == "1")
     pool.shell(1, SLOW)
+    old = first_brick(pool, 4)
     replaced(pool, 4)
     wait_for("the leader gives the command", (pool.files(1) / "run/begun").exists)
     renewals = set[str]()
@@ -73,7 +74,7 @@ def test_a_slow_command_keeps_the_lease_and_one_that_outlives_its_leader_does_no
     pool.signal(1, "sidecar", signal.SIGSTOP)
     pool.announce(1, ready=False)
     wait_for("node 2 leads", lambda: leader(pool) == "2")
-    wait_for("it has replaced the brick", lambda: bricks(pool)[4][0] != "/data/brick" and in_sync(pool, 4))
+    wait_for("it has replaced the brick", lambda: bricks(pool)[4][0] != old and in_sync(pool, 4))
     new = bricks(pool)[4][0]
     pool.shell(1, "touch /run/go")
     wait_for("the old command goes on", (pool.files(1) / "run/given").exists)
@@ -97,7 +98,8 @@ def test_a_copy_far_behind_is_healed_and_trusted_while_another_set_is_sick(pool:
     wait_for("it is not trusted", lambda: not in_sync(pool, 2))
     pool.signal(2, "sidecar", signal.SIGCONT)
     wait_for("it is trusted again", lambda: in_sync(pool, 2))
-    assert pool.shell(2, "cat /data/brick/behind*") == pool.shell(1, "cat /data/brick/behind*")
+    good, healed = (pool.shell(node, f"cat {first_brick(pool, node)}/behind*") for node in (1, 2))
+    assert healed == good
     pool.power_on(4)
     pool.announce(4)
     all_well(pool)

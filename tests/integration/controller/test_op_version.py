@@ -54,7 +54,7 @@ def test_the_version_is_held_and_then_raised_while_a_client_writes(tmp_path: Pat
             client.end()
         assert not client.asked
         await_alike(pool)
-        assert copy_of(pool, 2, "brick/files") == client.there
+        assert copy_of(pool, 2, "files") == client.there
         assert starts(pool, *NODES) == before
         assert sum(pool.log(node).count("does RaiseOpVersion") for node in NODES) == 1
         wait_for(

@@ -15,6 +15,7 @@ from tests.integration.observations import (
     all_well,
     bricks,
     fill,
+    first_brick,
     replaced,
     spread_over,
     take_as_right,
@@ -53,7 +54,10 @@ def pool(tmp_path_factory: pytest.TempPathFactory, kind: str) -> Iterator[Pool]:
 
 def test_a_set_has_the_configured_layout(pool: Pool, kind: str) -> None:
     assert KINDS[kind] in pool.gluster(1, "volume", "info", "data")
-    sizes = [int(pool.shell(node, "du -s --apparent-size /data/brick/f1").split()[0]) for node in (1, 2, 3)]
+    sizes = [
+        int(pool.shell(node, f"du -s --apparent-size {first_brick(pool, node)}/f1").split()[0])
+        for node in (1, 2, 3)
+    ]
     assert [size > 0 for size in sizes] == [True, True, kind == "copies"]
 
 
@@ -66,7 +70,7 @@ def test_a_lost_disk_is_filled_again(pool: Pool, unharmed: None, kind: str, node
     all_well(pool)
     assert KINDS[kind] in pool.gluster(1, "volume", "info", "data")
     new = bricks(pool)[node][0]
-    assert pool.shell(node, f"ls {new} | sort") == pool.shell(1, "ls /data/brick | sort")
+    assert pool.shell(node, f"ls {new} | sort") == pool.shell(1, f"ls {first_brick(pool, 1)} | sort")
     holds_data = "1" in pool.shell(node, f"test -s {new}/f1 && echo 1 || true")
     assert holds_data is not (node == 3 and kind == "arbiter")
 
@@ -192,5 +196,5 @@ def test_it_grows_by_a_whole_set(pool: Pool, unharmed: None, kind: str) -> None:
     pool.settled(1, 2, 3, 4, 5, 6)
     assert GROWN[kind] in pool.gluster(1, "volume", "info", "data")
     wait_for("it is spread", lambda: spread_over(pool, 6))
-    assert int(pool.shell(4, "ls /data/brick | wc -l")) > 0
+    assert int(pool.shell(4, f"ls {first_brick(pool, 4)} | wc -l")) > 0
     all_well(pool)

@@ -5,7 +5,7 @@ from gluster_sidecar.common.system.hosts import placeholder
 
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
-from tests.integration.observations import MOUNT, all_well
+from tests.integration.observations import MOUNT, all_well, first_brick
 from tests.integration.pool import running
 from tests.simulation.pool import host
 
@@ -28,6 +28,7 @@ def test_nothing_asks_dns_for_a_storage_node_that_has_no_pod(tmp_path):
         pool.settled(1, 2, 3)
         pool.shell(1, f"python3 -c '{SILENT_DNS}' >/dev/null 2>&1 &")
         wait_for("DNS is silent", (pool.files(1) / "run/queries").exists)
+        brick = first_brick(pool, 3)
         pool.shut_down(3)
         pool.kubectl("delete", "pod", pool.pod_name(3), "--force", "--grace-period=0")
         wait_for("its address is gone", lambda: address(3) not in pool.shell(1, "cat /etc/hosts"))
@@ -39,5 +40,5 @@ def test_nothing_asks_dns_for_a_storage_node_that_has_no_pod(tmp_path):
         pool.births[3] = 1
         pool.power_on(3)
         pool.announce(3)
-        wait_for("the copy has healed", lambda: pool.shell(3, "cat /data/brick/file || true") == "kept\n")
+        wait_for("the copy has healed", lambda: pool.shell(3, f"cat {brick}/file || true") == "kept\n")
         all_well(pool)

@@ -8,7 +8,7 @@ import pytest
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.observations import MOUNT, all_well, fill, trouble
+from tests.integration.observations import MOUNT, all_well, fill, first_brick, trouble
 from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -25,12 +25,12 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def test_an_unhealable_file_is_reported(pool: Pool) -> None:
-    pool.shell(2, "chattr +i /data/brick/f1")
+    pool.shell(2, f"chattr +i {first_brick(pool, 2)}/f1")
     pool.shell(1, f"{MOUNT} echo more >> /run/t/f1")
     wait_for(
         "it is named", lambda: "/f1 has waited for minutes to be healed by storage node 1" in trouble(pool)
     )
-    pool.shell(2, "chattr -i /data/brick/f1")
+    pool.shell(2, f"chattr -i {first_brick(pool, 2)}/f1")
     await_alike(pool)
     wait_for("nothing is in trouble", lambda: trouble(pool) == "")
 

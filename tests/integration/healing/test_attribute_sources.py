@@ -9,7 +9,7 @@ from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
 from tests.integration.bare import bricks_away, heal, remount
 from tests.integration.commands import wait_for
-from tests.integration.observations import all_well, come_back, starts
+from tests.integration.observations import all_well, come_back, on_brick, starts
 from tests.integration.pool import running
 from tests.integration.power_cuts import roles
 from tests.integration.sharing.pools import CLIENTS, shared_volume
@@ -76,7 +76,7 @@ def test_writers_get_no_error_when_a_copy_returns_from_a_power_cut(tmp_path):
         all_well(pool)
         pool.shell(roles.CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
         files, stop = [pool.files(roles.CLIENT) / f"m/{name}" for name in range(12)], threading.Event()
-        kept = pool.files(CURRENT) / "data/brick/0"
+        kept = on_brick(pool, CURRENT) / "0"
         writers = [threads.submit(append, file, stop) for file in files]
         try:
             wait_for("they write", kept.exists)

@@ -91,7 +91,7 @@ def heal_from(pool, nodes, sources, folder):
 
 def contents(pool, nodes, top):
     """Returns the files below `top`, on which all copies must agree."""
-    first, *others = (copy_of(pool, node, f"brick/{top}") for node in nodes)
+    first, *others = (copy_of(pool, node, str(top)) for node in nodes)
     assert others == [first] * len(others)
     return {path: text for path, (_, text) in first.items() if text}
 

@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.lab]
 CLIENTS = (3, 4, 5, 6)
 FEW, MANY = (1, 2, 3, 4), (1, 2, 3, 4, 5, 6)
 TASKS = ("volume", "status", "data", "tasks")
-MOVED = "find /data/brick -path '*/writer-*' -type f -size +0 -not -perm /1000"
+MOVED = "find /data/brick* -path '*/writer-*' -type f -size +0 -not -perm /1000"
 
 
 def test_concurrent_changes_are_linearizable(tmp_path: Path) -> None:

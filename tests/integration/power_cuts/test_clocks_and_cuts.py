@@ -58,8 +58,8 @@ def test_the_fuller_copy_wins_against_a_faster_clock(pool, cut):
     await_no_marks(pool, *COPIES)
     pool.shell(CLIENT, "umount /m")
     pool.shell(SLOW, "sync -f /data")
-    fuller = copy_of(pool, SLOW, f"brick/{folder}")
+    fuller = copy_of(pool, SLOW, folder)
     pool.cut_power(*cut)
     come_back(pool, before, *cut)
     await_no_marks(pool, *COPIES)
-    assert [copy_of(pool, node, f"brick/{folder}") for node in COPIES] == [fuller, fuller]
+    assert [copy_of(pool, node, folder) for node in COPIES] == [fuller, fuller]

@@ -166,7 +166,7 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str, synced
         told = dict(zip(numbers, perform(pool, f"/m/{folder}", "run", numbers), strict=True))
         allowed = tuple(risks(Durability.SYNCED, [Ended(since, cut(pool, nodes, before), what)], ""))
         pool.shell(CLIENT, f"umount /m && {MOUNT}")
-        one, other = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
+        one, other = (copy_of(pool, node, str(folder)) for node in COPIES)
         trees = seen(pool, folder)
         broken = [line for n in numbers for line in findings(n, told[n], allowed, trees.get(n, {}))]
         assert not broken, "\n".join(broken)

@@ -11,7 +11,7 @@ from gluster_sidecar.storage_node.daemon.dirty_marking import MARGIN_SECONDS
 
 from tests.integration.bare import mount
 from tests.integration.commands import wait_for
-from tests.integration.observations import all_well, await_no_marks, come_back, starts
+from tests.integration.observations import all_well, await_no_marks, come_back, first_brick, starts
 from tests.integration.pool import unstarted
 from tests.integration.writer import copy_of
 
@@ -56,7 +56,7 @@ def test_the_changes_of_a_slow_clock_are_found_after_a_reboot(pool):
     pool.cut_power(*COPIES)
     come_back(pool, before, *COPIES)
     await_no_marks(pool, *COPIES)
-    assert copy_of(pool, RIGHT, "brick/folder") == copy_of(pool, SLOW, "brick/folder")
+    assert copy_of(pool, RIGHT, "folder") == copy_of(pool, SLOW, "folder")
 
 
 def test_the_changes_after_a_jump_that_only_the_brick_has_seen_are_found(pool):
@@ -66,8 +66,8 @@ def test_the_changes_after_a_jump_that_only_the_brick_has_seen_are_found(pool):
     await_no_marks(pool, *COPIES)
     mount(pool, CLIENT, bricks=2)
     before = starts(pool, *COPIES)
-    for node in COPIES:
-        pool.shell(node, f"rm -r /data/brick/{RECORD}/[0-9]*")  # as if the creation were long ago
+    for node in COPIES:  # as if the creation were long ago
+        pool.shell(node, f"rm -r {first_brick(pool, node)}/{RECORD}/[0-9]*")
         pool.stop_syncs(node)
     pool.set_clock(SLOW, -3 * 3600)  # further than any error that it remembers
     pool.shell(CLIENT, "chmod 600 /m/jump/file; umount /m")
@@ -76,4 +76,4 @@ def test_the_changes_after_a_jump_that_only_the_brick_has_seen_are_found(pool):
     pool.cut_power(*COPIES)
     come_back(pool, before, *COPIES)
     await_no_marks(pool, *COPIES)
-    assert copy_of(pool, RIGHT, "brick/jump") == copy_of(pool, SLOW, "brick/jump")
+    assert copy_of(pool, RIGHT, "jump") == copy_of(pool, SLOW, "jump")

@@ -11,7 +11,14 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
+from tests.integration.observations import (
+    all_well,
+    await_copies,
+    await_no_marks,
+    come_back,
+    first_brick,
+    starts,
+)
 from tests.integration.pool import Pool, running
 from tests.integration.writer import copy_of, writer
 from tests.simulation.pool import host
@@ -60,8 +67,8 @@ def test_all_copies_end_identical_and_in_sync(pool: Pool, third: str) -> None:
         # The leader's notes may be from before the cut: a lock that it left in glusterd lasts three minutes.
         await_no_marks(pool, *COPIES)
         all_well(pool)
-        assert {pool.shell(node, f"cat /data/brick/{synced}") for node in COPIES} == {"kept\n"}
+        assert {pool.shell(node, f"cat {first_brick(pool, node)}/{synced}") for node in COPIES} == {"kept\n"}
         for folder in range(1, number + 1):
-            first, *others = (copy_of(pool, node, f"brick/{third}{folder}") for node in COPIES)
+            first, *others = (copy_of(pool, node, f"{third}{folder}") for node in COPIES)
             assert others == [first, first], f"folder {folder}"
             assert first, "what was synced is there"

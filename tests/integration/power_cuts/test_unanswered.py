@@ -53,13 +53,13 @@ def test_the_copies_are_still_compared(tmp_path: Path) -> None:
         pool.announce(SILENT, ready=False)
         boot(pool)
         start_alone(pool)
-        assert sorted(copy_of(pool, CUT, "brick/f")) == ["gone", "old"]
+        assert sorted(copy_of(pool, CUT, "f")) == ["gone", "old"]
         pool.shut_down(CUT)
         boot(pool)
         pool.mend(SILENT)
         pool.announce(SILENT)
         await_copies(pool, before, CUT)
         await_no_marks(pool, CUT, SILENT)
-        assert [list(copy_of(pool, node, "brick/f")) for node in (CUT, SILENT)] == [["new"], ["new"]]
+        assert [list(copy_of(pool, node, "f")) for node in (CUT, SILENT)] == [["new"], ["new"]]
         life = pool.shell(CUT, f"cat {LIFE_FILE}")
         wait_for("the record of the cut is gone", lambda: life in pool.shell(CUT, f"cat /data/{NOTE}"))

@@ -15,7 +15,7 @@ from gluster_sidecar.common.gluster.pending_index import DIRTY
 from gluster_sidecar.contract.volume_options import DURABILITY
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
-from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
+from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, on_brick, starts
 from tests.integration.pool import Pool, running
 from tests.integration.power_cuts.copiers import assert_whole, copiers
 from tests.integration.power_cuts.roles import CLIENT, COPIES, SET
@@ -65,7 +65,7 @@ def test_nothing_that_was_acknowledged_is_lost_and_nothing_deleted_comes_back(po
         written[number] = writes.there
         for node in COPIES:
             for folder, there in written.items():
-                assert copy_of(pool, node, f"brick/{folder}") == there, f"node {node}, folder {folder}"
+                assert copy_of(pool, node, str(folder)) == there, f"node {node}, folder {folder}"
 
 
 @pytest.mark.thorough
@@ -81,7 +81,7 @@ def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
             writes.end()
         all_well(pool)
         for folder in range(1, number + 1):
-            one, other = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
+            one, other = (copy_of(pool, node, str(folder)) for node in COPIES)
             assert one == other, f"folder {folder}"
     # A mark that no heal clears would keep a brick that restarts later out of sync.
     before = starts(pool, *COPIES)
@@ -111,7 +111,7 @@ def test_power_cuts_beside_tar_and_rsync(tmp_path, file_system):
             come_back(pool, before, *lost)
             all_well(pool)
             await_no_marks(pool, *COPIES)
-            one, other = (copy_of(pool, node, f"brick/trees-{number}") for node in COPIES)
+            one, other = (copy_of(pool, node, f"trees-{number}") for node in COPIES)
             assert one == other
             if lost != COPIES:
                 assert_whole(pool, CLIENT, finished)
@@ -131,7 +131,7 @@ def test_a_rename_over_a_file_that_reached_one_copy_is_no_split_brain(tmp_path, 
         pool.shell(CLIENT, "mkdir -p /m/to/from && cd /m/to && echo old > file && echo new > from/file")
         before = starts(pool, *COPIES)
         for node in COPIES:
-            brick = pool.files(node) / "data/brick"
+            brick = on_brick(pool, node)
             if durability == "acknowledged":  # it marks a folder before each change
                 for folder in ("to", "to/from"):
                     os.setxattr(brick / folder, DIRTY, COUNTERS.pack(0, 0, 1))
@@ -144,7 +144,7 @@ def test_a_rename_over_a_file_that_reached_one_copy_is_no_split_brain(tmp_path, 
         come_back(pool, before, *COPIES)
         all_well(pool)
         await_no_marks(pool, *COPIES)
-        one, other = (copy_of(pool, node, "brick/to") for node in COPIES)
+        one, other = (copy_of(pool, node, "to") for node in COPIES)
         assert one == other
         contents = {path: text for path, (_, text) in one.items() if text}
         assert contents in ({"file": "new\n"}, {"file": "old\n", "from/file": "new\n"})

@@ -14,7 +14,7 @@ import pytest
 from gluster_sidecar.common.gluster.file_times import XATTR
 
 from tests.integration.bare import await_bricks
-from tests.integration.observations import all_well, await_no_marks, come_back, starts
+from tests.integration.observations import all_well, await_no_marks, come_back, on_brick, starts
 from tests.integration.pool import running
 from tests.integration.writer import copy_of
 from tests.sharing.promises import FUTURE
@@ -64,10 +64,10 @@ def test_the_synced_changes_survive(tmp_path: Path, environment: str, stale: str
             pool.signal(STALE, "sidecar", signal.SIGCONT)
         else:
             times = struct.pack(">BQ6Q", 1, 0, *(FUTURE, 0) * 3)
-            os.setxattr(pool.files(STALE) / "data/brick/f", XATTR, times)
+            os.setxattr(on_brick(pool, STALE) / "f", XATTR, times)
             pool.shell(STALE, "sync -f /data")
             pool.cut_power(STALE)
         come_back(pool, before, *(good if stale == "runs" else copies))
         await_no_marks(pool, *copies)
         for node in copies[:2] if "ARBITER" in environment else copies:
-            assert {path: text for path, (_, text) in copy_of(pool, node, "brick/f").items()} == EXPECTED
+            assert {path: text for path, (_, text) in copy_of(pool, node, "f").items()} == EXPECTED

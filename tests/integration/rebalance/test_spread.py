@@ -11,7 +11,7 @@ from gluster_sidecar.common.model import Task, TaskState
 from gluster_sidecar.contract import SETTLED_NAME, SettledKey, host_name
 
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, SUM, fill, spread_over, sums_by_name
+from tests.integration.observations import MOUNT, SUM, fill, first_brick, spread_over, sums_by_name
 from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -80,7 +80,9 @@ def test_a_shrink_reports_a_locked_file_and_resumes_after_the_unlock(tmp_path: P
         pool.settled(*NODES)
         fill(pool)
         before = pool.shell(1, SUM)
-        there = pool.shell(3, "find /data/brick -maxdepth 1 -name 'f*' -size +0 -printf '%f\\n'").split()
+        there = pool.shell(
+            3, f"find {first_brick(pool, 3)} -maxdepth 1 -name 'f*' -size +0 -printf '%f\\n'"
+        ).split()
         # The holder of a smaller file would follow it.
         pool.shell(1, f"{MOUNT} truncate --size=+1G /run/t/{there[0]}")
         hold = f'{MOUNT} python3 -c "{HOLD.format(there[0])}" > /run/held 2>&1 &'

@@ -31,7 +31,7 @@ from lab import stock
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
-from tests.integration.observations import MOUNT, all_well
+from tests.integration.observations import MOUNT, all_well, first_brick
 from tests.integration.pool import Pool, running
 from tests.integration.writer import writer
 from tests.simulation.pool import host
@@ -142,7 +142,8 @@ def test_no_key_is_on_a_disk_or_in_a_log(encrypted: Pool) -> None:
     ],
 )
 def test_only_callers_with_a_cluster_certificate_are_served(encrypted: Pool, how: str, answer: str) -> None:
-    status = encrypted.gluster(1, "volume", "status", "data", f"{host(1)}:/data/brick", "--xml")
+    name = f"{host(1)}:{first_brick(encrypted, 1)}"
+    status = encrypted.gluster(1, "volume", "status", "data", name, "--xml")
     brick = re.search(r"<port>(\d+)</port>", status)
     assert brick
     for port in (GLUSTERD_PORT, int(brick[1])):
