@@ -118,8 +118,8 @@ def test_all_copies_lose_power(pool: Pool) -> None:
         writes.end()
     await_heals(pool)
     for node in COPIES:
-        names = sorted(copy_of(pool, node, "", brick="synced"))
-        assert names == ["folder", *(f"new{n}" for n in range(FILES))]
+        listed = sorted(copy_of(pool, node, "", brick="synced"))
+        assert listed == ["folder", *(f"new{n}" for n in range(FILES))]
     one, other = (copy_of(pool, node, "0", brick="acknowledged") for node in COPIES)
     assert one == other
     for path, (mode, _) in writes.there.items():
