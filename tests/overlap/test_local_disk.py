@@ -17,9 +17,12 @@ def test_a_local_disk_fits_the_model(tmp_path):
     assert run.waits["standstills"]
 
 
-def test_a_stat_of_a_folder_fits_the_model(tmp_path):
+@pytest.mark.parametrize(
+    "look", [Call("stat", "/f"), Call("open", "/f", mode="shared"), Call("open", "/f")], ids=str
+)
+def test_a_look_at_a_folder_fits_the_model(tmp_path, look):
     """A folder can take the name of a file, which few histories of a run get to see."""
-    script = [Call("mkdir", "/a"), Call("rename", "/a", "/f"), Call("stat", "/f")]
+    script = [Call("mkdir", "/a"), Call("rename", "/a", "/f"), look]
     with running("local disk", [(), ()], tmp_path, allowed=()) as run:
         run.processes = [Process(0, 0, ())]
         history = History(run.processes, str(tmp_path), run.verdict, run.patience)

@@ -60,7 +60,7 @@ class Worker:
         self.fd = os.open(self.path(call), access | OPEN_FLAGS[call["flag"]], 0o644)
         call["end"] = time.monotonic_ns()
         try:
-            call["inode"] = os.fstat(self.fd).st_ino
+            call["inode"] = number(os.fstat(self.fd))
         except OSError as error:
             call["result"] = f"{errno.errorcode[error.errno]} from fstat"
 

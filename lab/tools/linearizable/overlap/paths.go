@@ -114,6 +114,10 @@ func (c pathCall) isFile(i inode) bool {
 	return i != missing && !c.isFolder(i)
 }
 
+func (c pathCall) mayOpenFolder() bool {
+	return c.Kind == "open" && c.Mode == "shared" && c.Flag == ""
+}
+
 func (c pathCall) paths() []string {
 	if c.Kind == "rename" {
 		return []string{c.Path, c.Target}
@@ -155,7 +159,7 @@ func (c pathCall) errors(s state) (errors []string) {
 	switch c.Kind {
 	case "open", "unlink":
 		add("EEXIST", subject != missing && c.Flag == "O_EXCL")
-		add("EISDIR", c.isFolder(subject))
+		add("EISDIR", c.isFolder(subject) && !c.mayOpenFolder())
 	case "mkdir":
 		add("EEXIST", subject != missing)
 	case "rmdir":
@@ -210,6 +214,10 @@ func (c pathCall) change(s state) []state {
 func (c pathCall) withBothNames(s state) (next []state) {
 	for _, old := range s.stale(c.Process, c.position(s, 0), lastName(c.Path)) {
 		switch {
+		case c.isFolder(old.inode) && c.mayOpenFolder():
+			if c.Result == "ok" && old.renamedBy != 0 && c.allows("folder rename under way") {
+				next = append(next, c.open(s, old.inode)...)
+			}
 		case c.isFolder(old.inode):
 			next = append(next, only(s, c.repeatsFolderRename(s, old))...)
 		case c.Kind == "open" && old.renamedBy != 0 && c.allows("file with both names"):
