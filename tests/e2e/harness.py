@@ -88,6 +88,12 @@ class Stack:
             pytest.fail(f"pulumi {' '.join(words)}: {process.returncode}\n{output[-6000:]}")
         return output
 
+    def cancel(self) -> None:
+        """Recovers from `kill -9` as docs/how-to/pulumi-killed.md describes."""
+        if "failed to load checkpoint: EOF" in self.pulumi("cancel", "--yes", ok=False):
+            (self.lab.paths.pulumi_state / ".pulumi/stacks/gluster-stack/dev.json.attrs").unlink()
+            self.pulumi("cancel", "--yes")
+
     def start(self, *words: str, **variables: str) -> subprocess.Popen[str]:
         """Starts Pulumi in the background, for a test that interrupts it."""
         if words[0] not in ("config", "preview") and words[:2] != ("stack", "output"):

@@ -73,7 +73,7 @@ def ended(stack: Stack, number: signal.Signals) -> Iterator[None]:
             output, _ = process.communicate(timeout=120)
     assert "Traceback" not in output
     if number is signal.SIGKILL:
-        stack.pulumi("cancel", "--yes")
+        stack.cancel()
 
 
 def waits(stack: Stack, words: str = "") -> bool:
@@ -235,7 +235,7 @@ def test_an_up_interrupted_at_random_under_load_loses_no_file(
             os.killpg(process.pid, number)
             text, _ = process.communicate(timeout=120)
         assert "Traceback" not in text
-        two.pulumi("cancel", "--yes")
+        two.cancel()
         two.set(**final)
         go_on(two, monkeypatch)
     assert two.settled() == ("1,2" if final["nodeCount"] == 2 else "1,2,3,4")

@@ -34,7 +34,7 @@ def raise_copies(stack, nodes, arbiter):
             "the bricks are added", lambda: f"gluster-{nodes}." in stack.data("gluster-status", "bricks")
         )
         os.killpg(killed.pid, signal.SIGKILL)
-    stack.pulumi("cancel", "--yes")
+    stack.cancel()
     stack.up()
     assert stack.in_sync() == nodes
     assert not stack.pods(WITNESSES)

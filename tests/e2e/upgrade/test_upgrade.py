@@ -201,7 +201,7 @@ def up_that_is_killed_once(stack):
             wait_for("the bricks are added", lambda: "sets of 3" in stack.data("gluster-status", "volume"))
         finally:
             os.killpg(killed.pid, signal.SIGKILL)
-    stack.pulumi("cancel", "--yes")
+    stack.cancel()
     with ThreadPoolExecutor() as pool:
         up = pool.submit(stack.up)
         began = await_phase(Phase.FILLING)
