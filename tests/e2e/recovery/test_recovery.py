@@ -185,7 +185,7 @@ def test_one_set_of_two(stack, team):
     for name in ("busy", "database"):
         write(team, name, "new")
     newer, left = (
-        int(stack.brick(f"find /data/brick/.gluster-claims/{volume}/data -type f -size +0 | wc -l", 3))
+        int(stack.brick(f"find /data/brick*/.gluster-claims/{volume}/data -type f -size +0 | wc -l", 3))
         for volume in volumes[2:]
     )
     fillers = fill_disks(stack)
@@ -229,7 +229,7 @@ def test_one_set_of_two(stack, team):
     team.await_event("there is no snapshot")
     assert team.shell(APP, "cat /bulk/* | cksum") == bulk
     assert [mark(team, name) for name in NAMES] == [""] * len(NAMES)
-    assert stack.brick("find /data/brick/.gluster-claims -path '*/.restores/*/*' -size +0", 3).strip() == ""
+    assert stack.brick("find /data/brick*/.gluster-claims -path '*/.restores/*/*' -size +0", 3).strip() == ""
 
     wait_for("the controller reports again", lambda: unwanted in team.listed("trash"))
     assert team.listed("trash")[unwanted]["title"] == "shop/unwanted"
