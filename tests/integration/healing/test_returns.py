@@ -67,14 +67,31 @@ def names(pool: Pool) -> list[str]:
     return [pool.shell(node, f'{show} echo "$f $(test -f "$f" && cat "$f")"; done') for node in COPIES]
 
 
-def test_a_removed_folder_does_not_come_back(pool: Pool) -> None:
-    """The copy still has the folder's file, and refuses to remove the folder: afr-removed-folders.patch."""
-    pool.shell(CLIENT, "cd /m && mkdir folder && echo old > folder/file")
-    with unhealed(pool, "rm folder/file"):
-        pool.shell(CLIENT, "rmdir /m/folder")
-    one, other = names(pool)
-    assert "folder" not in one
+REMOVALS = {"rmdir": "rmdir target", "rename": "mv -T source target"}
+
+
+def stale_removal(pool: Pool, top: str, before: str, away: str, removal: str) -> tuple[str, list[str]]:
+    """Returns what the removal prints before the heal, and the names that both copies have after it."""
+    pool.shell(CLIENT, f"mkdir /m/{top} && cd /m/{top} && mkdir source target && touch source/moved {before}")
+    with unhealed(pool, f"cd {top} && {away}"):
+        answer = pool.shell(CLIENT, f"cd /m/{top} && {REMOVALS[removal]} 2>&1; true")
+    one, other = (pool.shell(node, f"cd /data/brick/{top} && find * | sort").split() for node in COPIES)
     assert one == other
+    return answer, one
+
+
+@pytest.mark.parametrize(("removal", "left"), [("rmdir", "source"), ("rename", "target")])
+def test_a_removed_folder_does_not_come_back(pool: Pool, removal: str, left: str) -> None:
+    """The copy still has the folder's file, and refuses to remove the folder: afr-removed-folders.patch."""
+    result = stale_removal(pool, f"emptied-{removal}", "target/file", "rm target/file", removal)
+    assert result == ("", [left, f"{left}/moved"])
+
+
+@pytest.mark.parametrize("removal", REMOVALS)
+def test_a_folder_stays_that_is_empty_only_on_a_stale_copy(pool: Pool, removal: str) -> None:
+    answer, left = stale_removal(pool, f"filled-{removal}", "", "touch target/file", removal)
+    assert "not empty" in answer
+    assert left == ["source", "source/moved", "target", "target/file"]
 
 
 def test_a_rename_takes_the_same_file_on_both_copies(pool: Pool) -> None:
