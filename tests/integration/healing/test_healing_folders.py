@@ -5,6 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 from gluster_sidecar.contract.volume_options import PROFILES
+from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for
@@ -18,13 +19,13 @@ FOLDERS = 30
 
 
 def miss(pool, change):
-    """Gives each folder a subfolder, and lets one copy miss the change. That copy then fails another one, so
-    it has pending heals like the others, and no client avoids it for their sake."""
-    each(pool, "mkdir -p $n/inner")
+    """Gives each folder a subfolder, and lets one copy miss the change. That copy has a pending heal of its
+    own, as a crash can leave it, or clients would avoid it for all files."""
+    each(pool, "mkdir -p $n/inner; touch other")
     with bricks_away(pool, WRITER, [2], "brick"):
-        pool.shell(WRITER, f"cd /m; touch missed; {change}")
-    await_bricks(pool, READER, 3)
-    pool.shell(WRITER, "rm /m/missed")
+        pool.shell(WRITER, f"cd /m; {change}")
+        blame(str(pool.files(2) / "data/brick"), "/other", LACKS["attributes"], ["data-client-0"])
+    await_bricks(pool, READER, len(NODES))
 
 
 def each(pool, command):
