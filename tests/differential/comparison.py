@@ -123,6 +123,8 @@ class Comparison:
         self.follow = lambda *_: None
         """Gets each call that succeeds, with its result and the state before it."""
         self._noted = set()
+        self._set_ids = set()
+        """The inodes that have been setuid or setgid. A kernel also clears a bit that it only remembers."""
         self.observe()
 
     def log(self, line):
@@ -167,6 +169,7 @@ class Comparison:
     def observe(self):
         self.paths = self.ask(self.local, ROOT, "paths")
         self.state = self.ask(self.local, ROOT, "survey", self.paths + self.slots[self.machine], False)
+        self._set_ids |= {one["ino"] for one in self.state.values() if "s" in one.get("mode", "").lower()}
         if self._read_tree:
             self.states.append(self._read_tree())
 
@@ -187,7 +190,7 @@ class Comparison:
         self.log(f"{'AB'[self.machine]} as {user[0]}: {name}{arguments} = {result}")
         if key := refusal(self._step(name, arguments), result):
             self.allow(key)
-            if name == "fallocate" and "s" in self.state[str(arguments[0])]["mode"].lower():
+            if name == "fallocate" and self.state[str(arguments[0])]["ino"] in self._set_ids:
                 self.allow("refused fallocate")
                 self.call(ROOT, "chmod", arguments[0], 0o666)
             return False
