@@ -24,7 +24,7 @@ from tests.integration.mounts.held_mounts import (
     upgrade_glusterfs,
 )
 from tests.integration.security.pods import USER, check_that_a_lock_stays, check_that_a_tree_stays, pod_in
-from tests.integration.sharing.pools import DUMP, cut_off, total_requests, traffic
+from tests.integration.sharing.pools import DUMP, cut_off, total_requests
 from tests.sharing.remote import applications, numbered_lines
 
 pytestmark = pytest.mark.lab
@@ -300,17 +300,23 @@ def test_a_descriptor_whose_writes_are_gone_does_not_read_an_empty_file(holder, 
 
 
 def test_a_large_file_is_written_and_read_in_large_requests(claims):
-    def requests(work):
-        before = sum(traffic(claims.pool, A, "msgs_sent", brick, PLACE) for brick in range(4))
+    """A client's other messages go by the clock, so their number depends on the load."""
+
+    def requests(kind, work):
+        before = total_requests(claims.pool, kind)
         claims.pool.shell(A, work)
-        return sum(traffic(claims.pool, A, "msgs_sent", brick, PLACE) for brick in range(4)) - before
+        return total_requests(claims.pool, kind) - before
 
     file, mebibytes = f"{PLACE}/large", 128
     claims.pool.shell(A, "mount -t sysfs sysfs /sys")
+    claims.pool.gluster(1, "volume", "profile", "data", "start")
     with held_mount(claims.pool, A, []):
-        assert requests(f"dd if=/dev/zero of={file} bs=1M count={mebibytes}") < 2 * 4 * mebibytes
+        writes = requests("WRITE", f"dd if=/dev/zero of={file} bs=1M count={mebibytes}")
         claims.pool.shell(A, f"dd if={file} iflag=nocache count=0")
-        assert mebibytes <= requests(f"dd if={file} of=/dev/null bs=64k; rm {file}") < 4 * mebibytes
+        reads = requests("READ", f"dd if={file} of=/dev/null bs=64k; rm {file}")
+    claims.pool.gluster(1, "volume", "profile", "data", "stop")
+    assert 2 * mebibytes <= writes < 2 * 4 * mebibytes
+    assert mebibytes <= reads < 4 * mebibytes
 
 
 def test_a_static_pvc_takes_no_commands_after_a_hand_over(claims):
