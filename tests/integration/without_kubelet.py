@@ -24,7 +24,8 @@ def execute(_, pod, container, command, seconds=access.ANSWER_SECONDS, stdin="")
     if not (flags := json.loads(FLAGS).get(pod)):
         raise access.Unavailable(f"no machine runs {pod}")
     as_a_kubelet_does = (f"KUBERNETES_SERVICE_HOST={HUB}", "KUBERNETES_SERVICE_PORT=6443")
-    words = ["nsenter", *flags, "env", *as_a_kubelet_does, *command]
+    # A container has its own share of the processors. In the tests' session, a program under `nice` starves.
+    words = ["setsid", "--wait", "nsenter", *flags, "env", *as_a_kubelet_does, *command]
     try:
         done = subprocess.run(words, input=stdin.encode(), capture_output=True, timeout=seconds, check=True)
     except subprocess.SubprocessError as error:
