@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        name: [simulation, browser, integration-1, integration-2, components, cluster, upgrade, guard, dead-node, maintenance, backup, import, recovery]
+        name: [simulation, browser, integration-1, integration-2, integration-3, integration-4, components, cluster, upgrade, guard, dead-node, maintenance, backup, import, recovery]
     steps:
       - uses: actions/checkout@v5
         with:

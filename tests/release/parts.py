@@ -12,6 +12,7 @@ LONG = (
 )
 """The longest files come first, so each share gets as many, and none ends on one."""
 INTEGRATION = [*dict.fromkeys(files(*(f"integration/**/test_{name}.py" for name in (*LONG.split(), "*"))))]
+SHARES = 4
 WITHOUT_A_STACK = files("e2e/upgrade/test_upgrade.py", "e2e/install/test_tutorial.py")
 """Each begins with a destroy, so it gains nothing from the cluster of the others."""
 
@@ -24,8 +25,7 @@ def install_chromium():
 PARTS = {
     "simulation": Run(["tests/simulation"], ("-n", "auto", "--dist", "worksteal")),
     "browser": Run(["tests/sidecar/cli/page"], ("-m", "browser"), prepare=install_chromium),
-    "integration-1": Run(INTEGRATION[0::2], IN_ORDER),
-    "integration-2": Run(INTEGRATION[1::2], IN_ORDER),
+    **{f"integration-{share + 1}": Run(INTEGRATION[share::SHARES], IN_ORDER) for share in range(SHARES)},
     "components": Run(["tests/engine", "tests/samples", "tests/sidecar/csi", "tests/lab"], IN_ORDER),
     "cluster": Run(
         ["tests/e2e"], (*ON_REAL_PARTS, *SELECTED, *(f"--ignore={file}" for file in WITHOUT_A_STACK))
