@@ -23,6 +23,8 @@ from gluster_stack.connection.kubectl import Kubectl, Unreadable
 PODS_ASKED: Final = 3
 """For each image. A pod that does not answer may take the whole timeout."""
 GUIDE: Final = "docs/how-to/upgrade.md"
+_NO_ACCESS: Final = (0, 401, 403, 404)
+"""No answer, or no rights yet: the same program may still have to create the cluster or grant them."""
 _RESOLVE: Final = ("sh", "-c", 'timeout 7 getent ahostsv4 kubernetes.default.svc || echo "$0"', "unanswered")
 
 
@@ -53,12 +55,20 @@ def check_upgrade(
     namespace: str, image: pulumi.Input[str], context: str | None = None, *, replication: int = 2
 ) -> None:
     """Raises RunError if this release must not take over the storage in that namespace. Call it before
-    declaring anything. It checks nothing if it cannot list the pods, as before the first `up`."""
+    declaring anything. It checks nothing without access to Kubernetes, as before the first `up`."""
+    running: list[_Running] = []
+    has_answered = False
     try:
         kubectl = Kubectl.find(context)
-        running = [group for part in PARTS for group in _running(kubectl, namespace, part)]
-    except (Unreadable, *MALFORMED_OBJECT_ERRORS):
-        return
+        for part in PARTS:
+            running += _running(kubectl, namespace, part)
+            has_answered = True
+    except (Unreadable, *MALFORMED_OBJECT_ERRORS) as error:
+        if not has_answered and isinstance(error, Unreadable) and error.status in _NO_ACCESS:
+            return
+        raise pulumi.RunError(
+            f"nothing was changed: it is not known which storage runs already ({error}). Repeat this"
+        ) from error
     if old := [f"{group} run {group.release}" for group in running if _skips_a_release(group)]:
         raise pulumi.RunError(
             f"nothing was changed: {'; '.join(old)}, and {__version__} upgrades only from {PREVIOUS}. Run"

@@ -134,3 +134,20 @@ def test_no_upgrade_begins_during_a_recovery(
 def test_old_clients_need_dns_to_find_the_witnesses(preview, clients, replication, is_refused):
     found = preview({"node-1": NEWEST, **clients}, nodeCount=6, replication=replication)
     assert "no answer from the cluster's DNS" in found.refusal if is_refused else not found.refusal
+
+
+@pytest.mark.parametrize(
+    ("nodes", "clients", "is_refused"),
+    [
+        ({"items": []}, (500, {"message": "timed out"}), True),
+        ({"items": []}, "cut off", True),
+        ((500, {"message": "timed out"}), {"items": []}, True),
+        ((403, {"message": "forbidden"}), (403, {"message": "forbidden"}), False),
+        ("cut off", "cut off", False),
+    ],
+)
+def test_a_failed_list_skips_no_check_of_a_cluster_that_answers(http_api, nodes, clients, is_refused):
+    http_api.routes.update({r"/pods\?.*node$": nodes, r"/pods\?.*client$": clients})
+    found = record_main(settings(namespace="gluster"))
+    assert found.refusal.startswith("nothing was changed") is is_refused
+    assert bool(found.requests) is not is_refused
