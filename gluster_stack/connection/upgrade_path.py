@@ -75,8 +75,9 @@ def check_upgrade(
             f" `pulumi up` with the program and the image of {PREVIOUS} first, and wait until"
             f" `kubectl gluster version` shows no older release ({GUIDE})"
         )
-    for group in running:
-        if group.error and group.would_be_replaced_by(image):
+    unknown = [group for group in running if group.error]
+    for group in unknown:
+        if group.would_be_replaced_by(image):
             raise pulumi.RunError(
                 f"nothing was changed: the release of the {group} is not known ({group.error}), and"
                 f" {__version__} upgrades only from {PREVIOUS}. Repeat this when `kubectl gluster version`"
@@ -94,6 +95,11 @@ def check_upgrade(
             f"nothing was changed: the client {client} gets no answer from the cluster's DNS, which the"
             f" clients of {PREVIOUS} need to find the new witnesses. Let pods on the host network reach that"
             " DNS until the upgrade has ended: on GKE with Dataplane V2, turn NodeLocal DNSCache off"
+        )
+    if unknown:
+        pulumi.warn(
+            f"the release of the {' and the '.join(map(str, unknown))} is not known ({unknown[0].error})."
+            f" Go on only if they run {PREVIOUS} or later ({GUIDE})"
         )
 
 

@@ -151,3 +151,10 @@ def test_a_failed_list_skips_no_check_of_a_cluster_that_answers(http_api, nodes,
     found = record_main(settings(namespace="gluster"))
     assert found.refusal.startswith("nothing was changed") is is_refused
     assert bool(found.requests) is not is_refused
+
+
+@pytest.mark.parametrize(("release", "count"), [(SILENT, 1), (NEWEST, 0)])
+def test_a_repair_warns_once_of_releases_that_are_not_known(preview, release, count):
+    found = preview({"node-1": release, "client-1": release}, ready=False)
+    assert not found.refusal
+    assert sum("not known (no route to the kubelet)" in warning for warning in found.warnings) == count
