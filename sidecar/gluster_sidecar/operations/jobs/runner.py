@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import io
 import itertools
 import math
 import re
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import ClassVar, Final
 
@@ -64,6 +65,10 @@ class JobRunner:
         except KeyboardInterrupt:
             self.remove(name)
             raise
+        except Unavailable as error:
+            if 400 <= error.status < 500:
+                raise
+            raise self._may_go_on(name, error) from error
         try:
             self.follow(name, container, take)
         except KeyboardInterrupt:
@@ -72,16 +77,18 @@ class JobRunner:
         except JobFailed:
             raise
         except Unavailable as error:
-            log = f"kubectl logs -n {self.source.namespace} --follow job/{name}"
-            raise JobGoesOn(f"{error}; the job may go on: {log}") from error
+            raise self._may_go_on(name, error) from error
+
+    def _may_go_on(self, name: str, error: Unavailable) -> JobGoesOn:
+        log = f"kubectl logs -n {self.source.namespace} --follow job/{name}"
+        return JobGoesOn(f"{error}; the job may go on: {log}")
 
     def _interrupt(self, name: str, container: str, take: Callable[[str], None]) -> None:
         """A job that is stopped still tells, as JSON, how far it has come."""
         self._stop(name)
         with contextlib.suppress(Unavailable):
             if (pod := self._pod(name)) and pod["status"].get("phase", "Pending") != "Pending":
-                log = f"/api/v1/namespaces/{self.source.namespace}/pods/{pod['metadata']['name']}/log"
-                for raw in self.source.watch(log, {"container": container, "follow": "true"}):
+                for raw in self._log(pod, container):
                     if isinstance(raw, bytes) and raw.startswith(b"{") and raw.endswith(b"\n"):
                         take(raw.decode(errors="replace").rstrip())
 
@@ -96,12 +103,10 @@ class JobRunner:
             self.source.merge(name, change, "jobs")
 
     def follow(self, name: str, container: str, take: Callable[[str], None], *, tidies: bool = True) -> None:
-        core, seen, failure = f"/api/v1/namespaces/{self.source.namespace}", 0, ""
-        pod, query = self._started(name), {"container": container, "follow": "true"}
+        pod, seen, failure = self._started(name), 0, ""
         while True:
             # The log is read once more after the pod has ended, for a stream may break at any time.
-            ended, log = container_end(pod, container), f"{core}/pods/{pod['metadata']['name']}/log"
-            for raw in itertools.islice(self.source.watch(log, query), seen, None):
+            for raw in itertools.islice(self._log(pod, container), seen, None):
                 assert isinstance(raw, bytes)
                 if not raw.endswith(b"\n"):
                     continue
@@ -118,8 +123,15 @@ class JobRunner:
             pod = again
         if tidies and not has_ended(pod):
             self.remove(name)
-        if not (ended["exitCode"] == 0 if ended else pod["status"]["phase"] == "Succeeded"):
-            raise JobFailed(failure or killed(end_of(pod, ended, self.OUT_OF_MEMORY)))
+        if not has_succeeded(pod, container):
+            raise JobFailed(failure or killed(end_of(pod, container_end(pod, container), self.OUT_OF_MEMORY)))
+
+    def _log(self, pod: Object, container: str) -> Iterable[object]:
+        """A stream hides its errors. After a success the log is the result, so it must be whole."""
+        path = f"/api/v1/namespaces/{self.source.namespace}/pods/{pod['metadata']['name']}/log"
+        if has_succeeded(pod, container):
+            return io.BytesIO(self.source.text(path, {"container": container}).encode())
+        return self.source.watch(path, {"container": container, "follow": "true"})
 
     def _started(self, name: str) -> Object:
         began, last_reason, pod = time.monotonic(), "", None
@@ -204,6 +216,11 @@ def warning(source: Source, namespace: str, name: str) -> str:
 def is_over(pod: Object, container: str) -> bool:
     """A webhook may have injected other containers that never end."""
     return has_ended(pod) or bool(container_end(pod, container) and len(pod["spec"]["containers"]) > 1)
+
+
+def has_succeeded(pod: Object, container: str) -> bool:
+    ended = container_end(pod, container)
+    return bool(ended["exitCode"] == 0 if ended else pod["status"].get("phase") == "Succeeded")
 
 
 def end_of(pod: Object, ended: Object | None, out_of_memory: str) -> str:
