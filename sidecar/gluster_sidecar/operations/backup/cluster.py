@@ -123,31 +123,37 @@ class Cluster:
         return _with_shares(bound)
 
     def exists(self, claim: LiveClaim) -> bool:
+        return self._metadata(claim) is not None
+
+    def _metadata(self, claim: LiveClaim) -> Object | None:
         found = find(self._api, _path(claim))
-        return found is not None and found["metadata"]["uid"] == claim.uid
+        return found["metadata"] if found and found["metadata"]["uid"] == claim.uid else None
 
     def overlapping(self, claim: LiveClaim) -> list[LiveClaim]:
         """Returns the PVC and those that share files with it, with the marks that they have now."""
         if claim.description.static is not None or claim.is_shared:
             return [other for other in self.claims() if claim.overlaps(other) and other.may_change_files]
-        item = find(self._api, _path(claim))
-        if item is None or item["metadata"]["uid"] != claim.uid:
+        if not (found := self._metadata(claim)):
             return []
-        annotations = item["metadata"].get("annotations") or {}
+        annotations = found.get("annotations") or {}
         mark, job = (annotations.get(key, "") for key in (RESTORING_ANNOTATION, CHANGED_BY_ANNOTATION))
         return [replace(claim, restoring=mark, changed_by=job)]
 
     def mark(self, claim: LiveClaim, text: str, job: str) -> None:
         """Records that the Job changes the PVC. An empty text removes the mark. Raises Failed if the PVC has
-        been deleted, even if another has its name now."""
-        annotations = {RESTORING_ANNOTATION: text or None, CHANGED_BY_ANNOTATION: job}
-        try:
-            # The API server refuses a patch that would change the UID.
-            self._api.merge(_path(claim), {"metadata": {"uid": claim.uid, "annotations": annotations}})
-        except ApiError as error:
-            if self.exists(claim):
-                raise
-            raise Failed(f"PVC {claim.title} has been deleted meanwhile") from error
+        been deleted, even if another has its name now, or if a later Job has marked it."""
+        change = {"annotations": {RESTORING_ANNOTATION: text or None, CHANGED_BY_ANNOTATION: job}}
+        while found := self._metadata(claim):
+            if (found.get("annotations") or {}).get(CHANGED_BY_ANNOTATION, "") not in (claim.changed_by, job):
+                raise Failed(f"another command has changed {claim.title} meanwhile")
+            try:
+                version = {"resourceVersion": found["resourceVersion"]}
+                self._api.merge(_path(claim), {"metadata": version | change})
+                return
+            except ApiError as error:
+                if error.status not in (404, 409):
+                    raise
+        raise Failed(f"PVC {claim.title} has been deleted meanwhile")
 
     def require_no_loss(self) -> None:
         """A backup of what is left would bury the good ones, and the retention would remove them. Raises

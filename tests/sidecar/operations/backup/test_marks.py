@@ -9,7 +9,7 @@ from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.csi.claims.volume import Volume
-from gluster_sidecar.errors import ApiError
+from gluster_sidecar.errors import Conflict
 from gluster_sidecar.operations.backup import instant, run
 from gluster_sidecar.operations.backup.catalog import INSTANT
 from gluster_sidecar.operations.backup.cluster import Cluster
@@ -34,7 +34,13 @@ class Kubernetes:
         spec = volume("a", name, directory=folder)["spec"] | {"capacity": {"storage": "1Gi"}}
         self.volumes.append({"metadata": {"name": name}, "spec": spec})
         self.pvcs[name] = {
-            "metadata": {"namespace": "a", "name": name, "uid": name, "annotations": {}},
+            "metadata": {
+                "namespace": "a",
+                "name": name,
+                "uid": name,
+                "resourceVersion": "1",
+                "annotations": {},
+            },
             "spec": {"volumeName": name, "accessModes": []},
             "status": {"phase": "Bound"},
         }
@@ -53,8 +59,8 @@ class Kubernetes:
 
     def merge(self, path, change):
         meta = self.get(path)["metadata"]
-        if change["metadata"].get("uid", meta["uid"]) != meta["uid"]:
-            raise ApiError("metadata.uid: field is immutable", 422)
+        if change["metadata"].get("resourceVersion") not in (None, meta["resourceVersion"]):
+            raise Conflict("the object has been modified", 409)
         merged = meta["annotations"] | change["metadata"]["annotations"]
         meta["annotations"] = {key: value for key, value in merged.items() if value is not None}
 
@@ -190,6 +196,25 @@ def test_a_new_pvc_of_the_same_name_is_not_marked(site):
     with pytest.raises(Failed, match="a/app has been deleted"):
         site.cluster.mark(claim, "revert", "job")
     assert not site.api.annotations("app")
+
+
+@pytest.mark.parametrize("is_racing", [False, True])
+def test_a_restore_that_was_taken_for_dead_leaves_the_mark_of_its_successor(site, is_racing):
+    claim, merge = site.cluster.claims()[0], site.api.merge
+    site.cluster.mark(claim, "0a1b2c3d", "restore")
+
+    def revert(*request):
+        site.api.merge = merge
+        site.mark("app", "revert")
+        site.api.pvcs["app"]["metadata"]["resourceVersion"] += "1"
+        return request and merge(*request)
+
+    site.api.merge = revert
+    if not is_racing:
+        revert()
+    with pytest.raises(Failed, match="another command has changed a/app"):
+        site.cluster.mark(claim, "", "restore")
+    assert site.cluster.claims()[0].restoring == "revert"
 
 
 def test_the_recovery_is_read_afresh(site):
