@@ -30,7 +30,9 @@ class Terms:
 
     dry_run: bool = False
     asks: bool = False
-    """Whether the operator has yet to agree."""
+    """Whether a plan that undoes work needs the operator's yes."""
+    agreed: Mapping[str, int] = field(default_factory=dict)
+    """The `Outcome.questioned` that have got one."""
     writers: Mapping[str, str] = field(default_factory=dict)
     """Names the pods that can write, for each PVC that has any."""
     in_use: bool = False
@@ -69,6 +71,8 @@ class Outcome:
     has_begun: bool = False
     is_refused: bool = False
     asks: bool = False
+    questioned: Mapping[str, int] = field(default_factory=dict)
+    """The `Plan.losses` of each PVC about which it asks."""
     displacing: tuple[str, ...] = ()
     """The PVCs whose plans do more than add files."""
     asides: tuple[str, ...] = ()

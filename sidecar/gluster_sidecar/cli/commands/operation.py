@@ -57,7 +57,7 @@ class Watcher:
                 return
             if not common.confirm("Go on?"):
                 raise JobFailed("the change has not begun")
-            self.consent = replace(self.consent, asks=False)
+            self.consent = replace(self.consent, agreed={**self.consent.agreed, **self.outcome.questioned})
 
     @contextmanager
     def summing_up(self) -> Iterator[None]:

@@ -81,7 +81,8 @@ class Restore:
 
     def _review(self, items: Sequence[Item]) -> None:
         """Shows all plans before any PVC is changed."""
-        gate, taken, objections = Gate(replace(self.gate.terms, dry_run=True)), 0, list[Refused]()
+        gate = Gate(replace(self.gate.terms, dry_run=True), self.gate.outcome)
+        taken, objections = 0, list[Refused]()
         for item in items:
             try:
                 with self._planned(item, items, taken) as (_, _, _, plan):

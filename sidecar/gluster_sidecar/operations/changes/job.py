@@ -44,7 +44,11 @@ class Gate:
         """Shows the plan. Returns False in a dry run. Raises Refused or NeedsConsent."""
         for line in plan.lines():
             progress.say(line)
-        plan.require_allowed(self.terms)
+        try:
+            plan.require_allowed(self.terms)
+        except NeedsConsent:
+            self.outcome.questioned = {**self.outcome.questioned, plan.title: plan.losses}
+            raise
         if self.terms.dry_run:
             return False
         self.outcome.has_begun = True

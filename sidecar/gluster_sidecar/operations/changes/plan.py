@@ -128,6 +128,11 @@ class Plan:
         return self.only_adds and not (self.added or self.adjusted or self.checked)
 
     @property
+    def losses(self) -> int:
+        """A yes covers no later plan that has more."""
+        return sum(part.files + part.folders for part in (self.undone, self.deleted))
+
+    @property
     def shortage(self) -> int:
         return max(0, self.needs.peak - self.room.free - self.room.trash)
 
@@ -170,7 +175,9 @@ class Plan:
             )
         if (pods := terms.writers.get(self.title)) and not (terms.in_use or self.only_adds):
             raise Refused(in_use(self.title, pods))
-        if terms.asks and (reason := self._reason_to_ask()):
+        # Beside writers, no two plans are the same.
+        is_agreed = self.title in terms.agreed and (pods or self.losses <= terms.agreed[self.title])
+        if terms.asks and not is_agreed and (reason := self._reason_to_ask()):
             raise NeedsConsent(reason)
 
     def _reason_to_ask(self) -> str:

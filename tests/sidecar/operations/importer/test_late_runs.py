@@ -31,6 +31,7 @@ class Import:
 
     def run(self, final=False, asks=True, **terms):
         copy = Copy(self.old, self.new, print, about=self.about, gate=Gate(Terms(asks=asks, **terms)))
+        self.outcome = copy.gate.outcome
         (copy.finish if final else copy.update)()
         self.about = replace(self.about, baseline=copy.gate.outcome.baseline)
         return copy.gate.outcome
@@ -70,6 +71,21 @@ def test_a_late_final_run_asks_and_sets_the_work_aside(imported, work, kept, bet
     assert texts(imported.new) == before
     imported.run(final=True, asks=False)
     assert texts(imported.aside) == kept
+
+
+def test_a_yes_covers_no_plan_that_deletes_more(imported):
+    """The source loses its disk while the question waits."""
+    put(imported.new / "db", "work")
+    with pytest.raises(NeedsConsent):
+        imported.run(final=True)
+    agreed = imported.outcome.questioned
+    imported.run(final=True, agreed=agreed, dry_run=True)
+    shutil.rmtree(imported.old / "data")
+    with pytest.raises(NeedsConsent):
+        imported.run(final=True, agreed=agreed)
+    assert len(texts(imported.new)) == 21
+    imported.run(final=True, agreed=imported.outcome.questioned)
+    assert len(texts(imported.aside)) == 21
 
 
 def test_a_copy_that_is_rewritten_before_its_run_has_ended_is_kept(imported, monkeypatch):
