@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import json
 import ssl
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from email.utils import parsedate_to_datetime
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 from urllib.parse import urlencode
 
 import urllib3
@@ -25,6 +25,7 @@ from gluster_sidecar.errors import ApiError
 from . import Object
 from .refusals import refusal
 
+T = TypeVar("T")
 SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 ANSWER_SECONDS: Final = 10
 PROMPT_SECONDS: Final = 2
@@ -59,6 +60,8 @@ class Api:
         self._server_time_at_boot: float | None = None
         self.tally = Tally()
         """Counts the requests (`metrics.METRICS`)."""
+        self.attempt: Callable[[Callable[[], T]], T] = lambda request: request()
+        """Makes each `get`, `merge` and `execute`, and may repeat it."""
         self._pool = _connections(None if isinstance(context, Path) else context)
         self._follow_authorities()
 
@@ -160,17 +163,12 @@ class Api:
         return decoded
 
     def get(self, path: str, query: Mapping[str, str] | None = None) -> Object:
-        return self.request("GET", path, query=query)
+        return self.attempt(lambda: self.request("GET", path, query=query))
 
     def merge(self, path: str, change: object) -> Object:
         """A JSON merge patch under our field manager."""
-        return self.request(
-            "PATCH",
-            path,
-            change,
-            content="application/merge-patch+json",
-            query={"fieldManager": FIELD_MANAGER},
-        )
+        content, query = "application/merge-patch+json", {"fieldManager": FIELD_MANAGER}
+        return self.attempt(lambda: self.request("PATCH", path, change, content=content, query=query))
 
     def create(self, path: str, body: object) -> Object:
         return self.request("POST", path, body, query={"fieldManager": FIELD_MANAGER})
@@ -187,6 +185,9 @@ class Api:
         self, pod: str, container: str, command: tuple[str, ...], seconds: float, stdin: str = ""
     ) -> str:
         """Runs a command in the pod with the API path `pod`, and returns its output. Raises ApiError."""
+        return self.attempt(lambda: self._execute(pod, container, command, seconds, stdin))
+
+    def _execute(self, pod: str, container: str, command: tuple[str, ...], seconds: float, stdin: str) -> str:
         from . import pod_exec  # only the scrub and a recovery spend memory on it
 
         self._follow_authorities()

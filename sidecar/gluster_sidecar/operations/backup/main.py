@@ -66,9 +66,9 @@ def _now() -> datetime:
 class Job:
     """Methods raise SidecarError or OSError."""
 
-    def __init__(self) -> None:
+    def __init__(self, api: Api) -> None:
         settings, pod = Settings.from_env(os.environ), os.uname().nodename
-        self._api, self._namespace = Api.in_cluster(os.environ), settings.namespace
+        self._api, self._namespace = api, settings.namespace
         self._cluster = Cluster(self._api, settings.namespace, settings.volume_name)
         self._pod = pod
         self._turn = BackupLock(self._api, settings.namespace, pod, _now)
@@ -212,5 +212,6 @@ def _parser() -> argparse.ArgumentParser:
 def main() -> int:
     options = _parser().parse_intermixed_args()
     if options.verb is Verb.RESTORE:
-        return run_operation(decode(Terms, json.loads(options.terms)), lambda it: Job().restore(options, it))
-    return job.run(lambda: getattr(Job(), options.verb)(options), None)
+        terms = decode(Terms, json.loads(options.terms))
+        return run_operation(terms, lambda operation: Job(operation.storage.api).restore(options, operation))
+    return job.run(lambda: getattr(Job(Api.in_cluster(os.environ)), options.verb)(options), None)

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
-from functools import partial
 from typing import Final, TypeVar
 
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import InPod, Unavailable, as_unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim
+from gluster_sidecar.errors import ApiError
 from gluster_sidecar.operations.changes import job
 from gluster_sidecar.operations.changes.errors import ChangeFailed, NeedsConsent, Refused
 from gluster_sidecar.operations.orders import Outcome, Terms, in_use
@@ -29,25 +30,28 @@ ABANDONED: Final = timedelta(minutes=10)
 class Patient(InPod):
     """Outlasts a restart of the API server, because nobody may be there to repeat the command."""
 
-    def get(self, path: str, query: Mapping[str, str]) -> Object:
-        return _patiently(partial(super().get, path, query))
+    @classmethod
+    def of(cls, namespace: str | None) -> InPod:
+        storage = super().of(namespace)
+        storage.api.attempt = _patiently
+        return storage
 
-    def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
-        _patiently(partial(super().merge, name, change, kind))
+    def get(self, path: str, query: Mapping[str, str]) -> Object:
+        with as_unavailable():
+            return super().get(path, query)
 
 
 def _patiently(request: Callable[[], T]) -> T:
-    end, has_told = time.monotonic() + OUTAGE_SECONDS, False
+    end = math.inf
     while True:
         try:
-            with as_unavailable():
-                return request()
-        except Unavailable as error:
+            return request()
+        except ApiError as error:
             if error.status not in (0, 429, 500, 502, 503, 504) or time.monotonic() > end:
                 raise
-            if not has_told:
+            if end == math.inf:
                 job.say(f"Waiting for the API server: {error}")
-        has_told = True
+                end = time.monotonic() + OUTAGE_SECONDS
         time.sleep(lock.PAUSE_SECONDS)
 
 
@@ -78,6 +82,7 @@ class Operation:
         """Raises its failure."""
         self.outcome.displacing += helper.displacing
         self.outcome.asides += helper.asides
+        self.outcome.questioned = helper.questioned
         if helper.failure:
             kind = NeedsConsent if helper.asks else Refused if helper.is_refused else ChangeFailed
             raise kind(helper.failure)

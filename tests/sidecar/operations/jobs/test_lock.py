@@ -1,14 +1,18 @@
 """Which of several Jobs gets the lock. tests/integration/operator runs them against each other."""
 
 import os
+from dataclasses import replace
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.cli.commands.job_templates import Template
+from gluster_sidecar.common.kube import client
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.changes import FOLDERS
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
+from gluster_sidecar.errors import ApiError
 from gluster_sidecar.operations.changes.errors import Refused
 from gluster_sidecar.operations.jobs import lock
 from gluster_sidecar.operations.jobs.operation import Operation, Patient
@@ -104,14 +108,30 @@ def test_a_job_that_others_cannot_see_does_nothing(kube):
         kube.take("by-hand")
 
 
-def test_a_job_outlasts_a_restart_of_the_api_server_but_not_a_refusal(kube):
+def test_a_job_outlasts_a_restart_of_the_api_server_but_not_a_refusal(kube, monkeypatch):
     kube.start("ours", "team")
     answers = [(500, "no leader"), (503, "starting")]
-    kube.storage = Patient("gluster", Api(lambda *call: answers.pop() if answers else kube.request(*call)))
+    api = Api(lambda *call: answers.pop() if answers else kube.request(*call))
+    monkeypatch.setattr(client.Api, "in_cluster", lambda _: api)
+    kube.storage = Patient.of("gluster")
     assert (kube.take("ours"), kube.pauses) == ("ours", 2)
     answers.append((403, "forbidden"))
     with pytest.raises(Unavailable, match="forbidden"):
         kube.take("ours")
+
+
+def test_a_long_command_of_a_recovery_is_repeated_when_its_connection_breaks(kube, monkeypatch):
+    def output(*_):
+        if kube.pauses:
+            return "done"
+        kube.pauses += 3600
+        raise ApiError("the connection ended before the command did")
+
+    monkeypatch.setattr(client.Api, "in_cluster", lambda _: Api(kube.request))
+    monkeypatch.setattr("gluster_sidecar.common.kube.pod_exec.connect", Mock())
+    monkeypatch.setattr("gluster_sidecar.common.kube.pod_exec.output", output)
+    storage = replace(Patient.of("gluster"), may_execute=True)
+    assert storage.execute("pod", "glusterd", ("rebuild",)) == "done"
 
 
 def test_a_helper_keeps_the_lock_of_a_killed_operation_only_once_it_is_started(kube):
