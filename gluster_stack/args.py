@@ -37,6 +37,12 @@ def _texts(**values: str) -> Any:
     return field(default_factory=lambda: MappingProxyType(values))
 
 
+class ImpliedNamespace(str):
+    """A namespace that nobody has named. Up to 0.4.0, that meant `default`."""
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GlusterClusterArgs:
     """A storage cluster.
@@ -196,7 +202,7 @@ class GlusterClusterArgs:
         for item in fields(self):
             object.__setattr__(self, item.name, spelling.normalize(item.name, getattr(self, item.name)))
         if self.namespace == "":
-            object.__setattr__(self, "namespace", OWN_NAMESPACE)
+            object.__setattr__(self, "namespace", ImpliedNamespace(OWN_NAMESPACE))
             object.__setattr__(self, "create_namespace", self.create_namespace or True)  # a bad value stays
 
     def settings(self) -> Settings:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from http import HTTPStatus
 from typing import Final
 
 import pulumi
@@ -17,6 +18,8 @@ from gluster_sidecar.contract.pods import is_ready
 from gluster_sidecar.contract.releases import ASK, PARTS, PREVIOUS, Part, is_too_old
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
+from gluster_stack.args import ImpliedNamespace
+from gluster_stack.config import immutable
 from gluster_stack.connection import Object
 from gluster_stack.connection.kubectl import Kubectl, Unreadable
 
@@ -63,6 +66,8 @@ def check_upgrade(
         for part in PARTS:
             running += _running(kubectl, namespace, part)
             has_answered = True
+        if isinstance(namespace, ImpliedNamespace):
+            _refuse_former_default(kubectl, namespace)
     except (Unreadable, *MALFORMED_OBJECT_ERRORS) as error:
         if not has_answered and isinstance(error, Unreadable) and error.status in _NO_ACCESS:
             return
@@ -100,6 +105,24 @@ def check_upgrade(
         pulumi.warn(
             f"the release of the {' and the '.join(map(str, unknown))} is not known ({unknown[0].error})."
             f" Go on only if they run {PREVIOUS} or later ({GUIDE})"
+        )
+
+
+def _refuse_former_default(kubectl: Kubectl, namespace: str) -> None:
+    """The foundation would refuse too late: its protected Namespace is created before it."""
+    query = {"fieldSelector": f"metadata.name={immutable.NAME}"}
+    try:
+        found = kubectl.items("/api/v1/namespaces/default/configmaps", query)
+    except Unreadable as error:
+        if error.status == HTTPStatus.FORBIDDEN:  # so this stack has nothing there
+            return
+        raise
+    if found:
+        raise pulumi.RunError(
+            f"nothing was changed: `namespace` is not set, which now means {namespace}, but the namespace"
+            " default has a storage. If it is this stack's, fix it with `pulumi config set namespace default`"
+            f" or in your program's arguments. If not, set `namespace` to {namespace} and `createNamespace`"
+            " to true"
         )
 
 

@@ -15,11 +15,12 @@ from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.contract import CLIENT_CONTAINER, RECOVERY_ANNOTATION, SIDECAR_CONTAINER
 from gluster_sidecar.contract.releases import PREVIOUS
 
+from gluster_stack import check_upgrade
 from lab.releases import FIRST, NEWEST, V0_2_0, V0_3_0
 from tests.http_api import prints
 from tests.releases import source
 from tests.stack.kubelet import Object
-from tests.stack.recording import ROOT, Recording, record_main, settings
+from tests.stack.recording import ROOT, Recording, arguments, record_main, run, settings
 
 TODAY, SILENT = "today", "silent"
 SINCE = datetime(2026, 1, 1, tzinfo=UTC)
@@ -158,3 +159,31 @@ def test_a_repair_warns_once_of_releases_that_are_not_known(preview, release, co
     found = preview({"node-1": release, "client-1": release}, ready=False)
     assert not found.refusal
     assert sum("not known (no route to the kubelet)" in warning for warning in found.warnings) == count
+
+
+@pytest.mark.parametrize(
+    ("foundations", "config", "is_refused"),
+    [
+        ([{}], {}, True),
+        ([], {}, False),
+        ([{}], {"namespace": "default"}, False),
+        ([{}], {"namespace": "gluster", "createNamespace": True}, False),
+    ],
+)
+def test_a_storage_in_the_former_default_namespace_needs_a_named_one(
+    http_api, foundations, config, is_refused
+):
+    http_api.routes[r"/pods\?"] = {"items": []}
+    http_api.routes["/default/configmaps.*=gluster-foundation"] = {"items": foundations}
+    found = record_main(settings(**config))
+    assert bool(found.requests) is not is_refused
+    for way_out in ("`pulumi config set namespace default`", "to gluster and `createNamespace` to true"):
+        assert (way_out in found.refusal) is is_refused
+
+
+@pytest.mark.parametrize("named", [{}, {"namespace": "gluster", "create_namespace": True}])
+def test_so_does_a_program_with_arguments_of_its_own(http_api, named):
+    http_api.routes[r"/pods\?"] = {"items": []}
+    http_api.routes["/default/configmaps.*=gluster-foundation"] = {"items": [{}]}
+    args = arguments(**named)
+    assert bool(run(lambda: check_upgrade(args.namespace, args.image)).refusal) is not bool(named)
