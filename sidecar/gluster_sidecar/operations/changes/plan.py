@@ -176,7 +176,7 @@ class Plan:
         if (pods := terms.writers.get(self.title)) and not (terms.in_use or self.only_adds):
             raise Refused(in_use(self.title, pods))
         # Beside writers, no two plans are the same.
-        is_agreed = self.title in terms.agreed and (pods or self.losses <= terms.agreed[self.title])
+        is_agreed = (terms.in_use and terms.agreed) or self.losses <= terms.agreed.get(self.title, -1)
         if terms.asks and not is_agreed and (reason := self._reason_to_ask()):
             raise NeedsConsent(reason)
 

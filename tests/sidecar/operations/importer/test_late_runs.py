@@ -88,6 +88,15 @@ def test_a_yes_covers_no_plan_that_deletes_more(imported):
     assert len(texts(imported.aside)) == 21
 
 
+def test_with_in_use_one_yes_is_enough_although_a_writer_goes_on(imported):
+    put(imported.new / "first", "work")
+    with pytest.raises(NeedsConsent):
+        imported.run(final=True, in_use=True)
+    put(imported.new / "second", "work")
+    imported.run(final=True, in_use=True, agreed=imported.outcome.questioned)
+    assert texts(imported.aside) == {"first": "work", "second": "work"}
+
+
 def test_a_copy_that_is_rewritten_before_its_run_has_ended_is_kept(imported, monkeypatch):
     def apply(change, *arguments, real=Change.apply):
         real(change, *arguments)
