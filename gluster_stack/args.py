@@ -24,6 +24,8 @@ from gluster_stack.values import spelling
 _IMAGE_FILE: Final = Path(__file__).with_name("released_image.txt")
 RELEASED_IMAGE: Final = _IMAGE_FILE.read_text().strip() if _IMAGE_FILE.exists() else ""
 """The signed image of this release, by digest. Only the wheel of `python -m release` has it."""
+FOUNDATION: Final = "gluster-foundation"
+"""The ConfigMap with the settings that cannot change."""
 OWN_NAMESPACE: Final = "gluster"
 MAX_NODES: Final = FIRST_WITNESS - 1
 WITNESS_SHARE: Final = 8

@@ -17,11 +17,10 @@ import pulumi
 from gluster_sidecar.contract import CLUSTER_DOMAIN
 from pulumi_kubernetes.core import v1 as core
 
-from gluster_stack.args import OWN_NAMESPACE, GlusterClusterArgs
+from gluster_stack.args import FOUNDATION, OWN_NAMESPACE, GlusterClusterArgs
 from gluster_stack.resources.common import own_metadata
 from gluster_stack.values.problems import Problem, Say, refuse
 
-NAME: Final = "gluster-foundation"
 KEPT: Final[Mapping[str, str]] = {
     "project": "the disks would be replaced by empty ones",
     "zones": "disks would be replaced by empty ones",
@@ -93,7 +92,7 @@ def declare_immutable_settings(
     """Returns a dependency that fails if an immutable setting has changed."""
     first = core.ConfigMap(
         f"{name}-foundation",
-        metadata=own_metadata(args, NAME),
+        metadata=own_metadata(args, FOUNDATION),
         data=kept(args),
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["data", "metadata"])),
     )

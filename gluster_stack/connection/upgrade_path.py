@@ -18,8 +18,7 @@ from gluster_sidecar.contract.pods import is_ready
 from gluster_sidecar.contract.releases import ASK, PARTS, PREVIOUS, Part, is_too_old
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
-from gluster_stack.args import ImpliedNamespace
-from gluster_stack.config import immutable
+from gluster_stack.args import FOUNDATION, ImpliedNamespace
 from gluster_stack.connection import Object
 from gluster_stack.connection.kubectl import Kubectl, Unreadable
 
@@ -110,7 +109,7 @@ def check_upgrade(
 
 def _refuse_former_default(kubectl: Kubectl, namespace: str) -> None:
     """The foundation would refuse too late: its protected Namespace is created before it."""
-    query = {"fieldSelector": f"metadata.name={immutable.NAME}"}
+    query = {"fieldSelector": f"metadata.name={FOUNDATION}"}
     try:
         found = kubectl.items("/api/v1/namespaces/default/configmaps", query)
     except Unreadable as error:
