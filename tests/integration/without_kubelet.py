@@ -45,14 +45,19 @@ def create(kubectl, path, job):
     done = subprocess.run(
         [*as_pod, sys.executable, "-m", __spec__.name, FLAGS, *words], stdout=subprocess.PIPE
     )
-    LOGS[name] = done.stdout.splitlines(keepends=True)
+    LOGS[name] = done.stdout
     kubectl.merge(
         f"{name}/status", {"status": {"phase": "Failed" if done.returncode else "Succeeded"}}, "pods"
     )
 
 
+def read_log(kubectl, path, query, ask_server=access.Kubectl.text):
+    log = LOGS.get(path.split("/")[-2])
+    return ask_server(kubectl, path, query) if log is None else log.decode()
+
+
 def follow_log(_, path, query):
-    return iter(LOGS[path.split("/")[-2]])
+    return iter(LOGS[path.split("/")[-2]].splitlines(keepends=True))
 
 
 def run_job(module, *arguments):
@@ -68,5 +73,5 @@ if __name__ == "__main__":
     if WORDS[:2] == ["python3", "-m"]:
         run_job(*WORDS[2:])
     else:
-        access.Kubectl.create, access.Kubectl.watch = create, follow_log
+        access.Kubectl.create, access.Kubectl.text, access.Kubectl.watch = create, read_log, follow_log
         sys.exit(main(WORDS))
