@@ -45,7 +45,7 @@ class Namespaces:
             "spec": {"accessModes": [*modes], "resources": {"requests": {"storage": str(size)}}},
             "status": {"phase": "Pending"},
         }
-        self.pvcs[title]["metadata"]["uid"] = str(next(_UIDS))
+        self.pvcs[title]["metadata"] |= {"uid": str(next(_UIDS)), "resourceVersion": "1"}
 
     def add(self, title, annotations=(), modes=(RWX,), size=MIB, **request):
         """Returns the ID."""
