@@ -9,10 +9,11 @@ cat >check.mk <<'END'
 generated: $(BUILT_SOURCES)
 %.checked: generated
 	$(CC) $(DEFS) $(DEFAULT_INCLUDES) $(AM_CPPFLAGS) $(libglusterfs_la_CPPFLAGS) $(glusterd_la_CPPFLAGS) \
-	    $(CPPFLAGS) $(GF_CFLAGS) $(AM_CFLAGS) $(libglusterfs_la_CFLAGS) -fsyntax-only -Werror=implicit $(srcdir)/$*
+	    $(CPPFLAGS) $(GF_CFLAGS) $(AM_CFLAGS) $(libglusterfs_la_CFLAGS) -I$(CONTRIBDIR)/xxhash \
+	    -fsyntax-only -Werror=implicit $(srcdir)/$*
 .PHONY: generated
 END
-# The Makefiles give only the flags, so they need not follow the patches.
+# The Makefiles give only the flags, so they need not follow the patches. The checksums add one folder.
 make_in() { make --silent --old-file=Makefile --file=Makefile --file=/build/check.mk --directory="$1" "$2" </dev/null; }
 make_in libglusterfs/src generated
 make_in rpc/xdr/src generated
