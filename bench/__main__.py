@@ -1,19 +1,20 @@
 """`make bench`: prints measurements on real daemons, without a pass or fail.
 
-    python -m bench [PART...]
-
 Runs all parts if none is named. Use an otherwise idle machine. `encryption` needs fio, which Debian packages.
 """
 
 from __future__ import annotations
 
+import argparse
 import os
 import sys
 from collections.abc import Callable
+from functools import partial
 from typing import Final
 
 from bench import backup, checksums, commands, encryption, fio, moves, neighbours, refill
 from bench.comparison import applications, peers, requests, round_trips, sets
+from bench.comparison.turns import Choice
 from bench.pool import ROOT, Pool
 from lab import rootfs
 from lab.errors import LabError
@@ -33,11 +34,13 @@ def sealed(say: Say) -> None:
         checksums.compare(pool, 12, say)
 
 
-PARTS: Final[dict[str, Callable[[Say], None]]] = {
+ADJUSTABLE: Final[dict[str, Callable[[Say, Choice], None]]] = {
+    "rounds": requests.report,
+}
+FIXED: Final[dict[str, Callable[[Say], None]]] = {
     "peers": peers.report,
     "peers-delayed": peers.report_delayed,
     "applications": applications.report,
-    "requests": requests.report,
     "round-trips": round_trips.report,
     "sets": sets.report,
     "two-sets": sets.report_programs,
@@ -52,16 +55,35 @@ PARTS: Final[dict[str, Callable[[Say], None]]] = {
 }
 
 
-def main(wanted: list[str]) -> int:
-    if unknown := [name for name in wanted if name not in PARTS]:
-        print(f"bench: {unknown[0]} is not known; known are {', '.join(PARTS)}", file=sys.stderr)
+def _chosen(part: Callable[[Say, Choice], None], choice: Choice, say: Say) -> None:
+    part(say, choice)
+
+
+def parser() -> argparse.ArgumentParser:
+    made = argparse.ArgumentParser("python -m bench", description=__doc__)
+    made.add_argument("parts", nargs="*", metavar="PART", help=", ".join([*ADJUSTABLE, *FIXED]))
+    add = made.add_argument_group(f"for {', '.join(ADJUSTABLE)}").add_argument
+    add("--only", nargs="+", default=(), metavar="WORD", help="a word of each row to measure, or `programs`")
+    add("--systems", nargs="+", default=(), metavar="NAME", help="the columns to measure")
+    add("--files", type=int, default=0, help="the size of the programs' tree")
+    add("--repeats", type=int, default=0, help="how often to measure each row")
+    add("--sets", type=int, default=0, choices=range(1, 5), help="the most replica sets")
+    return made
+
+
+def main(words: list[str]) -> int:
+    options = vars(parser().parse_args(words))
+    wanted, choice = options.pop("parts"), Choice(**options)
+    parts = {name: partial(_chosen, part, choice) for name, part in ADJUSTABLE.items()} | FIXED
+    if unknown := [name for name in wanted if name not in parts]:
+        print(f"bench: {unknown[0]} is not known; known are {', '.join(parts)}", file=sys.stderr)
         return 2
     # Python does not start on the pools' machines with a relative path in it.
     os.environ["PYTHONPATH"] = str(ROOT / "sidecar")
     failed = 0
-    for name in wanted or PARTS:
+    for name in wanted or parts:
         try:
-            PARTS[name](lambda text: print(text, flush=True))
+            parts[name](lambda text: print(text, flush=True))
         except LabError as error:
             print(f"bench: {name} is left out: {error}", file=sys.stderr)
             failed = 1 if wanted else 0

@@ -30,7 +30,8 @@ def wait_for(what: str, condition: Callable[[], bool], seconds: float = 90) -> N
 
 
 def address(number: int) -> str:
-    return f"10.9.1.{number}"
+    """Those of witnesses begin at .101."""
+    return f"10.9.1.{number % 900}"
 
 
 @dataclass

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.common.system.run_files import START_FILE
+from gluster_sidecar.contract.witnesses import is_witness
 
 from bench.machines import CLIENT, IDLE, Machines, wait_for
 
@@ -31,6 +32,11 @@ DAEMON: Final = "python3 -m gluster_sidecar.daemon"
 
 
 class Pool(Machines):
+    @property
+    def has_witnesses(self) -> bool:
+        """Whether each pair of servers is followed by its witness."""
+        return any(map(is_witness, self.servers))
+
     def start(self) -> None:
         super().start()
         for number in self.servers:
@@ -64,9 +70,11 @@ class Pool(Machines):
 
     def create(self, volume: str, options: Mapping[str, str], sets: int = 2, copies: int = 2) -> None:
         """Starts a new volume with one brick a server. Sets options first, so that all clients get them."""
-        assert sets * copies <= len(self.servers), "too few servers"
-        bricks = [f"s{n}:/data/{volume}" for n in self.servers[: sets * copies]]
-        self.gluster("volume", "create", volume, "replica", str(copies), *bricks, "force")
+        width = copies + self.has_witnesses
+        assert sets * width <= len(self.servers), "too few servers"
+        bricks = [f"s{n}:/data/{volume}" for n in self.servers[: sets * width]]
+        kind = ("replica", str(width), *(("arbiter", "1") if self.has_witnesses else ()))
+        self.gluster("volume", "create", volume, *kind, *bricks, "force")
         if options:
             self.gluster("volume", "set", volume, *(word for option in options.items() for word in option))
         self.gluster("volume", "start", volume)

@@ -1,100 +1,59 @@
-"""Counts the requests that reach bricks for each operation (`make bench`, `requests`).
+"""Counts the rounds of requests that each operation costs on the default stack (`make bench`, `rounds`).
 
-The bricks count them for `gluster volume profile`, which costs time, so nothing here is timed.
+Unlike a time, a count hardly depends on the machine or its load.
 """
 
 from __future__ import annotations
 
-import re
 import time
-from collections import Counter
-from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 
 from bench.comparison import tables, turns, workloads
 from bench.comparison.systems import Mounts, gluster
-from bench.comparison.turns import Load, Size
-from bench.pool import Pool
+from bench.comparison.turns import Choice, Load, Size
+from bench.machines import CLIENT
+from tests.integration.sent_requests import Tally, in_rounds
 
-LAYOUTS: Final = ((1, 3), (2, 2))
-"""Sets and copies."""
-SIZE: Final = Size(files=200, mebibytes=16, tree_files=100, rounds=1)
-REST_SECONDS: Final = 2
-"""Longer than AFR waits before it clears a mark and unlocks, so those requests count for their own step."""
-NOT_REQUESTS: Final = ("FORGET", "UPCALL", "CI_")
-"""The profile also counts inodes that a brick drops from its memory, and messages to clients."""
-NOTABLE: Final = 0.05
+SIZE: Final = Size(files=200, mebibytes=16, tree_files=200, rounds=1)
+ROWS: Final = (*workloads.ROWS, *workloads.UNTUNED)
+NOTABLE: Final = 0.02
 """Rarer kinds of requests count in the sum, but are not listed."""
-
-
-def parse(profile: str) -> Counter[str]:
-    """Returns the requests to all bricks by kind, from `volume profile NAME info incremental`.
-
-    It reads the text, because the XML lacks requests without a latency, such as RELEASE.
-    """
-    found: Counter[str] = Counter()
-    for hits, kind in re.findall(r" [nu]s +(\d+) +([A-Z_]+)$", profile, re.MULTILINE):
-        if not kind.startswith(NOT_REQUESTS):
-            found[kind.lower()] += int(hits)
-    return found
 
 
 def listed(kinds: Mapping[str, float]) -> str:
     """Names the notable kinds, the most frequent first.
 
     >>> listed({"create": 3.0, "lookup": 3.04, "statfs": 0.01, "entrylk": 6.5})
-    '6.5 entrylk, 3 lookup, 3 create'
+    '6.5 entrylk, 3.04 lookup, 3 create'
     """
     ordered = sorted(kinds, key=lambda kind: -kinds[kind])
-    return ", ".join(f"{round(kinds[kind], 1):g} {kind}" for kind in ordered if kinds[kind] >= NOTABLE)
+    return ", ".join(f"{round(kinds[kind], 2):g} {kind}" for kind in ordered if kinds[kind] >= NOTABLE)
 
 
-@dataclass
-class Counted:
-    """One volume, and its requests for each operation, by step and kind."""
-
-    pool: Pool
-    volume: str
-    mounts: Mounts
-    kinds: dict[str, dict[str, float]] = field(default_factory=dict)
-
-    def note(self, step: str, operations: int) -> None:
-        """Attributes all requests since the last call to that step."""
-        profile = self.pool.gluster("volume", "profile", self.volume, "info", "incremental")
-        self.kinds[step] = {kind: hits / operations for kind, hits in parse(profile).items()}
-
-    def sums(self) -> dict[str, float]:
-        return {step: sum(kinds.values()) for step, kinds in self.kinds.items()}
-
-
-def report(say: Callable[[str], None], size: Size = SIZE, rows: Collection[str] = workloads.ROWS) -> None:
+def report(say: Callable[[str], None], choice: Choice) -> None:
     """Raises LabError."""
-    with turns.load_of(size, rows) as load, gluster.both(servers=4) as pools:
-        volumes: dict[str, dict[str, Counted]] = {}
-        for sets, copies in LAYOUTS:
-            name, layout = gluster.volume_name(sets, copies), f"{sets} x {copies}"
-            volumes[layout] = {}
-            for system, pool in pools.items():
-                volumes[layout][system] = Counted(pool, name, pool.volume(sets, copies))
-                pool.gluster("volume", "profile", name, "start")
-        _count(load, [one for systems in volumes.values() for one in systems.values()])
+    size = choice.size(SIZE)
+    with turns.load_of(size, choice.rows(ROWS)) as load, gluster.default(choice.sets or 1) as mounts:
+        rows = [*_count(load, mounts)]
     say(
-        f"Requests to all bricks, with those in the background. Each step follows a rest of {REST_SECONDS} s"
-        " or more. For programs, an operation is a file, an imported module or a transaction.\n"
+        "A round is three requests, with those in the background and without polls. For programs, an"
+        f" operation is one of {size.tree_files} files, an imported module or a transaction.\n"
     )
-    sums = {layout: {name: one.sums() for name, one in own.items()} for layout, own in volumes.items()}
-    say(tables.by_layout("requests an operation", sums, load.rows, decimals=1))
-    for layout, systems in volumes.items():
-        body = ([row, *(listed(one.kinds[row]) for one in systems.values())] for row in load.rows)
-        say(tables.markdown([f"{layout}, by kind", *systems], body))
+    say(tables.markdown(["an operation", "rounds", "CPU ms of clients and servers", "by kind"], rows))
 
 
-def _count(load: Load, volumes: list[Counted]) -> None:
-    for _, stage in workloads.STAGES:
-        for step in workloads.needed(stage, load.rows):
+def _count(load: Load, mounts: Mounts) -> Iterator[list[str]]:
+    machines = mounts.machines
+    tally = Tally(("nsenter", *machines.into(CLIENT)), *mounts.clients)
+    for rest, stage in workloads.STAGES:
+        steps = workloads.needed(stage, load.rows)
+        time.sleep(rest if steps else 0)
+        for step in steps:
             turns.progress(f"counting: {step}")
-            done = [load.run(one.mounts, "counted", [step])[step] for one in volumes]
-            time.sleep(REST_SECONDS)
-            for one, (operations, _) in zip(volumes, done, strict=True):
-                one.note(step, operations)
+            before = machines.processor_seconds()
+            operations, _ = load.run(mounts, "counted", [step])[step]
+            spent = machines.processor_seconds() - before
+            kinds = in_rounds(tally.requests().items(), operations)
+            if step in load.rows:
+                yield [step, f"{sum(kinds.values()):.2f}", f"{1000 * spent / operations:.1f}", listed(kinds)]

@@ -15,13 +15,15 @@ from contextlib import ExitStack
 from typing import Final
 
 from bench.comparison import delay, tables, turns, workloads
-from bench.comparison.requests import LAYOUTS, listed
+from bench.comparison.requests import listed
 from bench.comparison.systems import OURS, RELEASED, Mounts, gluster
 from bench.comparison.turns import Load, Size
 from lab import rootfs
 from lab.tools import apt
 from lab.trees import work_folder
 
+LAYOUTS: Final = ((1, 3), (2, 2))
+"""Sets and copies."""
 SIZE: Final = Size(files=30, mebibytes=0, tree_files=60, rounds=1)
 ROUND_TRIP_SECONDS: Final = 0.02
 STRACE: Final = ("strace", "-ff", "--seccomp-bpf", "-T", "-y", "-s0", "--trace=%file,%desc")

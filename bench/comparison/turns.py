@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import secrets
 import sys
 import time
@@ -15,6 +16,7 @@ from typing import Final
 
 from bench.comparison import source_tree, wheels, workloads
 from bench.comparison.systems import Mounts
+from lab.errors import LabError
 from lab.tools import apt
 from lab.trees import work_folder
 
@@ -29,11 +31,41 @@ def progress(line: str) -> None:
 @dataclass(frozen=True)
 class Size:
     files: int
-    """Of 4 KiB. Also the number of pgbench's transactions."""
+    """Of 4 KiB."""
     mebibytes: int
     """Of the large file."""
     tree_files: int
+    """pgbench makes twice as many transactions."""
     rounds: int
+
+
+@dataclass(frozen=True)
+class Choice:
+    """What the command line changes of a part. An empty field leaves the part's own value."""
+
+    only: Sequence[str] = ()
+    """A word of each row to measure, or `programs`."""
+    systems: Sequence[str] = ()
+    files: int = 0
+    repeats: int = 0
+    sets: int = 0
+
+    def size(self, usual: Size) -> Size:
+        files, tree_files = self.files or usual.files, self.files or usual.tree_files
+        return Size(min(files, usual.files), usual.mebibytes, tree_files, self.repeats or usual.rounds)
+
+    def rows(self, known: Collection[str]) -> list[str]:
+        """Raises LabError.
+
+        >>> Choice(only=["status", "rm"]).rows(workloads.ROWS)
+        ['git status', 'rm -r']
+        """
+        words = {row: {row, *re.findall(r"\w+", row)} for row in known}
+        for row in {*workloads.ALL_PROGRAMS} & {*known}:
+            words[row].add("programs")
+        if unknown := {*self.only}.difference(*words.values()):
+            raise LabError(f"no row has the word {min(unknown)}; the rows are {'; '.join(known)}")
+        return [row for row in known if not self.only or words[row] & {*self.only}]
 
 
 @dataclass(frozen=True)

@@ -3,8 +3,8 @@
     python3 workloads.py HERE THERE SOURCE FILES MEBIBYTES STEP...
 
 HERE and THERE are one folder through two mounts. HERE makes all changes, so the first pass of THERE is cold.
-SOURCE is what `turns.load_of` made. Later steps use the files of earlier ones. FILES is also the number of
-pgbench's transactions. Prints JSON: the operations and the seconds of each step.
+SOURCE is what `turns.load_of` made. Later steps use the files of earlier ones. Prints JSON: the operations
+and the seconds of each step.
 """
 
 from __future__ import annotations
@@ -213,8 +213,16 @@ MORE_PROGRAMS: Final[Mapping[str, Step]] = {
     INSTALL: Work.install,
     IMPORT: Work.import_packages,
     REMOVE: lambda w: w.program("rm", "-r", f"{w.here}/unpacked"),
-    PGBENCH: lambda w: w.database.transact(w.files),
+    PGBENCH: lambda w: w.database.transact(2 * w.tree_files),
 }
+COPY: Final = "cp -a"
+SEARCH: Final = "grep -r, cold"
+UNTUNED: Final[Mapping[str, Step]] = {
+    COPY: lambda w: w.program("cp", "-a", f"{w.source}/tree", f"{w.here}/searched"),
+    # It reads each file to its end, and finds no line. It reports that with the status 1.
+    SEARCH: lambda w: w.program("sh", "-c", 'grep -r 0 "$0"; test $? = 1', f"{w.there}/searched"),
+}
+"""They show whether a gain is general, so no change is made for their sake, and no mean counts them."""
 ALL_PROGRAMS: Final = (*PROGRAMS, *MORE_PROGRAMS)
 ROWS: Final = (*OPERATIONS, *ALL_PROGRAMS)
 START_DATABASE: Final = "start the database"
@@ -226,10 +234,12 @@ STEPS: Final[Mapping[str, Step]] = {
     **OPERATIONS,
     **PROGRAMS,
     **MORE_PROGRAMS,
+    **UNTUNED,
 }
 NEEDS: Final[Mapping[str, tuple[str, ...]]] = {
     "git status": ("git clone",),
     IMPORT: (INSTALL,),
+    SEARCH: (COPY,),
     REMOVE: ("tar -x",),
     PGBENCH: (START_DATABASE, STOP_DATABASE),
 }
@@ -240,8 +250,8 @@ STAGES: Final = (
     (2, ("list with attributes, cold", "read, cold")),
     (3, ("stat again",)),
     (3, ("read again",)),
-    (0, ("chmod", "rename", "delete", LARGE_WRITE, "tar -x", "git clone", "rsync -a", INSTALL)),
-    (2, (LARGE_READ, "git status", IMPORT, REMOVE, START_DATABASE, PGBENCH, STOP_DATABASE)),
+    (0, ("chmod", "rename", "delete", LARGE_WRITE, "tar -x", "git clone", "rsync -a", INSTALL, COPY)),
+    (2, (LARGE_READ, "git status", IMPORT, SEARCH, REMOVE, START_DATABASE, PGBENCH, STOP_DATABASE)),
 )
 """Steps that follow each other at once, and the least seconds of rest before them. The rest lets changes
 reach the other mount, and lets the usual caches of one second expire."""

@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from bench.comparison import chart, peers, requests, round_trips, source_tree, tables, turns, workloads
+from bench.comparison import chart, peers, round_trips, source_tree, tables, turns, workloads
 from lab.errors import LabError
 from lab.tools import apt
 
@@ -80,7 +80,7 @@ def test_only_whole_round_trips_of_calls_on_the_mount_count():
 @pytest.mark.linux
 def test_each_program_runs_alone_with_the_steps_that_it_needs(tmp_path):
     steps, counts = [step for _, stage in workloads.STAGES for step in stage], {}
-    rows = [row for row in workloads.ALL_PROGRAMS if row != workloads.PGBENCH]
+    rows = [row for row in (*workloads.ALL_PROGRAMS, *workloads.UNTUNED) if row != workloads.PGBENCH]
     with turns.load_of(turns.Size(0, 0, tree_files=20, rounds=1), rows) as load:
         for row in rows:
             work = workloads.Work(str(tmp_path / row), str(tmp_path / row), str(load.source), 0, 0)
@@ -108,28 +108,6 @@ def test_the_chart_is_xml_with_a_mark_for_each_ratio():
     places = {mark.findtext(f"{SVG}title"): mark.get("transform") for mark in drawn.iter(f"{SVG}path")}
     assert places["ours, <row>: 2.00"].startswith(f"translate({chart.RIGHT}.0 ")
     assert places["peer, <row>: 0.50"].startswith(f"translate({chart.LEFT}.0 ")
-
-
-PROFILE = """\
-Brick: s1:/data/1x3
--------------------
-Interval 2 Stats:
-   Block Size:               4096b+
- No. of Reads:                    0
-No. of Writes:                   20
- %-latency   Avg-latency   Min-Latency   Max-Latency   No. of calls         Fop
- ---------   -----------   -----------   -----------   ------------        ----
-      0.00       0.00 ns       0.00 ns       0.00 ns              7      FORGET
-      0.00       0.00 ns       0.00 ns       0.00 ns             20     RELEASE
-    100.00     180.52 ns      61.20 ns     903.11 ns             23      LOOKUP
-      0.00       0.00 us       0.00 us       0.00 us              4     CI_IATT
-
-    Duration: 3 seconds
-"""
-
-
-def test_requests_are_added_up_over_all_bricks():
-    assert requests.parse(PROFILE + PROFILE.replace("s1", "s2")) == {"release": 40, "lookup": 46}
 
 
 def test_a_write_passes_the_relay_once_for_each_copy():

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 
 from tests.integration.commands import run
 from tests.integration.machines import address
+from tests.integration.sent_requests import Tally
 from tests.sharing.remote import PROGRAMS, Remote
 
 PLACE = "/run/clients/client"
@@ -141,6 +142,10 @@ class Client:
             if counts and len(counts) == states.count("[xlator.protocol.client."):
                 return sum(map(int, counts))
             time.sleep(0.05)
+
+    def rounds(self, work, operations=1):
+        """Returns its rounds of requests for each operation of the work, by kind."""
+        return Tally(self._enter, PLACE).rounds(work, operations)
 
     @contextmanager
     def frozen(self):

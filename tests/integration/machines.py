@@ -43,6 +43,15 @@ def address(node: int) -> str:
     return f"10.9.0.{10 + node % 900}"
 
 
+def write_keys(folder: Path) -> None:
+    """Creates the `ENCRYPTION_FOLDER` of machines that accept only TLS."""
+    (folder / "plain").mkdir(parents=True)
+    authority = new_authority("test")
+    (folder / "ca.pem").write_text(authority.certificate)
+    (folder / "own.pem").write_text("".join(new_certificate(authority, "machine")))
+    (folder / "stage").write_text(Stage.REQUIRED)
+
+
 @dataclass
 class Machines(Namespaces):
     """The machines of one test. They are numbered like the nodes that they run."""
@@ -79,11 +88,7 @@ class Machines(Namespaces):
     def require_tls(self) -> None:
         """Machines that boot from now on have keys and accept only TLS, as their sidecars would arrange."""
         self.keys = self.folder / "tls"
-        (self.keys / "plain").mkdir(parents=True)
-        authority = new_authority("test")
-        (self.keys / "ca.pem").write_text(authority.certificate)
-        (self.keys / "own.pem").write_text("".join(new_certificate(authority, "machine")))
-        (self.keys / "stage").write_text(Stage.REQUIRED)
+        write_keys(self.keys)
 
     def boot(self, machine: int, *, hosts: str, preparation: str, command: str, flags: str = "") -> None:
         if self.keys:

@@ -27,6 +27,8 @@ class Mounts:
     version: str
     here: str = POINTS[0]
     there: str = POINTS[1]
+    clients: tuple[str, ...] = ()
+    """Where the driver's clients show the whole volume."""
 
 
 def await_mount(machines: Machines, point: str) -> None:

@@ -1,6 +1,6 @@
 """Provisions and mounts a claim on a machine, with the package of that machine's release.
 
-    python3 as_driver.py options COPIES
+    python3 as_driver.py options COPIES [witnesses]
     python3 as_driver.py hold VOLUME POINT...
 
 `options` prints the volume options of a default stack as JSON. `hold` mounts one new claim at each point,
@@ -33,9 +33,9 @@ PLACE: Final = Path("/run/clients")
 PATIENCE_SECONDS: Final = 60
 
 
-def options(copies: int) -> dict[str, str]:
+def options(copies: int, has_witnesses: bool) -> dict[str, str]:
     return {
-        **volume_options.common(copies, arbiter=False),
+        **volume_options.common(copies, arbiter=has_witnesses),
         **volume_options.DURABILITY["synced"],
         **volume_options.PROFILES["general"],
     }
@@ -77,6 +77,6 @@ def _now() -> datetime:
 if __name__ == "__main__":
     os.chdir("/")  # it starts outside the machine's root
     if sys.argv[1] == "options":
-        print(json.dumps(options(int(sys.argv[2]))))
+        print(json.dumps(options(int(sys.argv[2]), "witnesses" in sys.argv)))
     else:
         hold(sys.argv[2], sys.argv[3:])

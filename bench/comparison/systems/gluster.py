@@ -12,12 +12,16 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.contract import ENCRYPTION_FOLDER
+
 from bench.comparison.systems import OURS, STOCK, THREE, Mounts, as_driver, await_mount
 from bench.machines import CLIENT, IDLE
 from bench.pool import ROOT, Pool
 from lab import releases, rootfs, stock
 from lab.errors import LabError
 from lab.tools import cache
+from tests.integration.default_stack import SETS
+from tests.integration.machines import write_keys
 
 DRIVER: Final = "/run/as_driver.py"
 
@@ -45,7 +49,8 @@ class Ours(Pool):
         program = self._checkout() / Path(as_driver.__file__).relative_to(ROOT)
         shutil.copy(program, self.seen_from_here(DRIVER))
         driver = ("env", "PYTHONDONTWRITEBYTECODE=1", "python3", DRIVER)
-        self.create(volume, json.loads(self.inside(CLIENT, *driver, "options", str(copies))), sets, copies)
+        layout = (str(copies), *(["witnesses"] if self.has_witnesses else []))
+        self.create(volume, json.loads(self.inside(CLIENT, *driver, "options", *layout)), sets, copies)
         mounts = _mounts(self, volume)
         self.spawn(CLIENT, *driver, "hold", volume, mounts.here, mounts.there)
         try:
@@ -55,7 +60,30 @@ class Ours(Pool):
             raise
         space = os.statvfs(self.seen_from_here(mounts.here))
         assert space.f_blocks * space.f_frsize == as_driver.CLAIM_BYTES, "the claim's limit is not in force"
-        return mounts
+        points = (mounts.here, mounts.there)
+        return replace(mounts, clients=tuple(str(as_driver.PLACE / Path(point).name) for point in points))
+
+
+class Default(Ours):
+    """What users get: TLS, and a witness for each pair of copies. It runs on `default_servers`."""
+
+    def start(self) -> None:
+        write_keys(self.folder / "tls")
+        super().start()
+
+    def _boot(self, number: int) -> tuple[str, str]:
+        lines, command = super()._boot(number)
+        # With equal host names, each heal daemon would sweep all bricks.
+        return f"{lines}\nhostname s{number}\ncp -r {self.folder}/tls .{ENCRYPTION_FOLDER}", command
+
+
+def default_servers(sets: int) -> tuple[int, ...]:
+    """Returns the nodes of each set, in the volume's order.
+
+    >>> default_servers(2)
+    (1, 2, 1001, 3, 4, 1002)
+    """
+    return tuple(node for nodes in SETS[:sets] for node in nodes)
 
 
 class Released(Ours):
@@ -84,6 +112,12 @@ def _mounts(pool: Pool, volume: str) -> Mounts:
 def ours() -> Iterator[Mounts]:
     with Ours.running(rootfs.image(), THREE) as pool:
         yield pool.volume(sets=1, copies=3)
+
+
+@contextmanager
+def default(sets: int = 1) -> Iterator[Mounts]:
+    with Default.running(rootfs.image(), default_servers(sets)) as pool:
+        yield pool.volume(sets, copies=2)
 
 
 @contextmanager
