@@ -17,7 +17,8 @@ BRICKS_OF_A_SET = 3
 POLL = "ipc"
 """A client sends these by the clock, to learn of changes and usage."""
 RELEASE = "release"
-"""Stands for all requests that no caller waits for, which the statistics do not tell apart."""
+"""Stands for all requests that no caller waits for, which the statistics do not tell apart. They also show
+each step of a chain as a request, so this kind is less by what chains have saved, and can be negative."""
 QUIET_SECONDS = 1.5
 """Longer than a client waits before it clears a mark and unlocks."""
 
@@ -71,7 +72,7 @@ class Tally:
             kinds.update(late := self._take())
             if late.total() - late[POLL] <= 2 * BRICKS_OF_A_SET:
                 del kinds[POLL]
-                return +kinds
+                return Counter({kind: count for kind, count in kinds.items() if count})
 
     def rounds(self, work: Callable[[], object], operations: int = 1) -> dict[str, float]:
         """Returns the rounds of the work for each of its operations, by kind."""

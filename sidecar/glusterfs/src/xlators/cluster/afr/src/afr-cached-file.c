@@ -55,15 +55,16 @@ afr_file_unlock(afr_cached_lock_t *cached, int child, int8_t locks)
 }
 
 static void
-afr_file_release(afr_cached_lock_t *cached, gf_boolean_t is_lent)
+afr_file_release(afr_cached_lock_t *cached)
 {
     int i = 0;
 
     cached->ctx->write_subvol = 0;
     for (i = 0; cached->locked >> i; i++) {
         if (cached->locked >> i & 1)
-            afr_file_unlock(cached, i,
-                            is_lent ? GF_LOCKS_OF_AFR : GF_LOCKS_OF_FILE);
+            afr_file_unlock(
+                cached, i,
+                cached->is_lent ? GF_LOCKS_OF_AFR : GF_LOCKS_OF_FILE);
     }
 }
 
@@ -122,7 +123,7 @@ afr_file_lock(call_frame_t *frame)
     afr_inode_ctx_t *ctx = afr_cached_enter(frame->this, local->inode);
     afr_cached_lock_t *cached = ctx ? ctx->cached.lock : NULL;
 
-    if (!cached || !cached->fd) {
+    if (!cached || cached->kind != &afr_cached_file) {
         if (ctx)
             afr_cached_leave(NULL);
         return _gf_false;

@@ -56,7 +56,7 @@ afr_folder_unlock_cbk(call_frame_t *owner, void *cookie, xlator_t *this,
 }
 
 static void
-afr_folder_release(afr_cached_lock_t *cached, gf_boolean_t is_lent)
+afr_folder_release(afr_cached_lock_t *cached)
 {
     afr_folder_wind(cached, cached->locked, ENTRYLK_UNLOCK,
                     afr_folder_unlock_cbk, NULL);

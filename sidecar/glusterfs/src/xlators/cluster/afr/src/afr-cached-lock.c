@@ -12,7 +12,8 @@
  * A new file or folder comes with its lock, and a busy folder gets one. Its
  * holder sends no lock and no mark for a change, and does not ask what nobody
  * else can have changed. The lock goes when it is idle, when a copy comes or
- * goes, or when a brick reports that somebody waits for it.
+ * goes, or when a brick reports that somebody waits for it. Idle ones go
+ * together, in a chain.
  *
  * Only a transaction that waits for no other lock uses it, and nobody waits to
  * get it. So it has no place in the order of locks. */
@@ -23,6 +24,8 @@
 #include "afr-cached-lock.h"
 
 #define TICK (AFR_FILE_IDLE / 2)
+/* An idle lock waits at most this long for others to go with. */
+#define GATHERING (2 * AFR_FILE_IDLE)
 
 pthread_mutex_t afr_cached_mutex = PTHREAD_MUTEX_INITIALIZER;
 
@@ -82,25 +85,30 @@ afr_cached_release_answered(afr_cached_lock_t *cached)
     GF_FREE(cached);
 }
 
+/* Returns whether the caller must now release it, and then count one answer. */
+static gf_boolean_t
+__afr_cached_ends(afr_cached_lock_t *cached)
+{
+    if (cached->state != AFR_HELD || !cached->must_go || cached->deferred ||
+        cached->remover || !list_empty(&cached->users))
+        return _gf_false;
+    cached->state = AFR_RELEASING;
+    cached->pending = __builtin_popcountll(cached->locked) + 1;
+    cached->is_lent = cached->ctx->cached.borrower != 0;
+    return _gf_true;
+}
+
 /* Unlocks the mutex, and sends what is due. `cached` may be NULL. */
 void
 afr_cached_leave(afr_cached_lock_t *cached)
 {
     gf_boolean_t releases = _gf_false;
-    gf_boolean_t is_lent = _gf_false;
     int32_t valid = 0;
 
     if (cached && (cached->must_go || !list_empty(&cached->waiters))) {
         valid = cached->valid;
         cached->valid = 0;
-        releases = cached->state == AFR_HELD && cached->must_go &&
-                   !cached->deferred && !cached->remover &&
-                   list_empty(&cached->users);
-    }
-    if (releases) {
-        cached->state = AFR_RELEASING;
-        cached->pending = __builtin_popcountll(cached->locked) + 1;
-        is_lent = cached->ctx->cached.borrower != 0;
+        releases = __afr_cached_ends(cached);
     }
     pthread_mutex_unlock(&afr_cached_mutex);
 
@@ -108,8 +116,33 @@ afr_cached_leave(afr_cached_lock_t *cached)
         cached->kind->send(cached, valid);
     if (!releases)
         return;
-    cached->kind->release(cached, is_lent);
+    cached->kind->release(cached);
     afr_cached_release_answered(cached);
+}
+
+/* Releases these locks, and closes their files, with one request to each brick.
+ * Outside a chain, the close could overtake the unlock. */
+static void
+afr_cached_release_all(afr_private_t *priv, afr_cached_lock_t *first)
+{
+    afr_cached_lock_t *cached = NULL;
+    gf_boolean_t are_chained = _gf_true;
+    int i = 0;
+
+    for (i = 0; i < priv->child_count; i++)
+        are_chained &= gf_chain_begin(priv->children[i]);
+    for (cached = first; cached; cached = cached->next_idle) {
+        cached->kind->release(cached);
+        if (are_chained && cached->fd)
+            fd_unref(__atomic_exchange_n(&cached->fd, NULL, __ATOMIC_RELAXED));
+    }
+    for (i = 0; i < priv->child_count; i++)
+        gf_chain_end(priv->children[i]);
+
+    while ((cached = first)) {
+        first = cached->next_idle;
+        afr_cached_release_answered(cached);
+    }
 }
 
 /* Ends afr_cached_enter(). Returns false without a stub. */
@@ -122,21 +155,44 @@ afr_cached_wait(afr_cached_lock_t *cached, call_stub_t *stub)
     return stub != NULL;
 }
 
-static afr_cached_lock_t *
-__afr_cached_expired(afr_private_t *priv)
+/* Whether it has been idle for that much longer than it may. */
+static gf_boolean_t
+__afr_cached_is_idle(afr_cached_lock_t *cached, uint64_t now, uint64_t extra)
+{
+    uint64_t idle = cached->fd ? AFR_FILE_IDLE : AFR_FOLDER_IDLE;
+
+    return cached->state == AFR_HELD && list_empty(&cached->users) &&
+           now >= cached->ctx->cached.used + idle + extra;
+}
+
+/* Whether idle locks stay for now, because those of more files will follow. */
+static gf_boolean_t
+__afr_cached_gather(afr_private_t *priv, uint64_t now)
 {
     afr_cached_lock_t *cached = NULL;
-    uint64_t now = gf_now_ns();
+    gf_boolean_t gathers = _gf_false;
 
     list_for_each_entry(cached, &priv->cached.locks, list)
     {
-        uint64_t idle = cached->fd ? AFR_FILE_IDLE : AFR_FOLDER_IDLE;
+        if (!cached->must_go && __afr_cached_is_idle(cached, now, GATHERING))
+            return _gf_false;
+        gathers |= cached->fd && !__afr_cached_is_idle(cached, now, 0);
+    }
+    return gathers;
+}
 
+static afr_cached_lock_t *
+__afr_cached_expired(afr_private_t *priv, uint64_t now, gf_boolean_t gathers)
+{
+    afr_cached_lock_t *cached = NULL;
+
+    list_for_each_entry(cached, &priv->cached.locks, list)
+    {
         if (!cached->must_go &&
             (!priv->cached.has_timer ||
              cached->event_generation != priv->event_generation ||
-             (cached->state == AFR_HELD && list_empty(&cached->users) &&
-              now >= cached->ctx->cached.used + idle)))
+             (__afr_cached_is_idle(cached, now, 0) &&
+              (!gathers || cached->deferred))))
             return cached;
     }
     return NULL;
@@ -153,21 +209,47 @@ afr_cached_set_timer(xlator_t *this)
     return gf_timer_call_after(this->ctx, delta, afr_cached_tick, this) != NULL;
 }
 
+/* Ends the expired locks that fit into one chain. Returns whether it was full.
+ */
+static gf_boolean_t
+afr_cached_expire(afr_private_t *priv, uint64_t now, gf_boolean_t gathers)
+{
+    afr_cached_lock_t *cached = NULL;
+    afr_cached_lock_t *idle = NULL;
+    int room = GF_MOST_STEPS / 2;
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    while (room && (cached = __afr_cached_expired(priv, now, gathers))) {
+        cached->must_go = _gf_true;
+        if (__afr_cached_ends(cached)) {
+            cached->next_idle = idle;
+            idle = cached;
+            room--;
+        } else {
+            afr_cached_leave(cached);
+            pthread_mutex_lock(&afr_cached_mutex);
+        }
+    }
+    pthread_mutex_unlock(&afr_cached_mutex);
+    if (idle)
+        afr_cached_release_all(priv, idle);
+    return !room;
+}
+
 static void
 afr_cached_tick(void *this)
 {
     afr_private_t *priv = ((xlator_t *)this)->private;
-    afr_cached_lock_t *cached = NULL;
+    gf_boolean_t gathers = _gf_false;
+    uint64_t now = gf_now_ns();
 
     pthread_mutex_lock(&afr_cached_mutex);
     priv->cached.has_timer = !list_empty(&priv->cached.locks) &&
                              afr_cached_set_timer(this);
-    while ((cached = __afr_cached_expired(priv))) {
-        cached->must_go = _gf_true;
-        afr_cached_leave(cached);
-        pthread_mutex_lock(&afr_cached_mutex);
-    }
+    gathers = __afr_cached_gather(priv, now);
     pthread_mutex_unlock(&afr_cached_mutex);
+    while (afr_cached_expire(priv, now, gathers))
+        ;
 }
 
 void

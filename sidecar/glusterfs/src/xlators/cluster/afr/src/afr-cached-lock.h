@@ -14,6 +14,7 @@
 #include <glusterfs/call-stub.h>
 #include <glusterfs/defaults.h>
 #include <glusterfs/cached-locks.h>
+#include <glusterfs/chains.h>
 #include <glusterfs/sharing.h>
 
 #include "afr-transaction.h"
@@ -29,7 +30,7 @@ struct afr_cached;
 /* What differs between the lock of a file and that of a folder. */
 typedef struct {
     void (*send)(struct afr_cached *cached, int32_t valid); /* of attr */
-    void (*release)(struct afr_cached *cached, gf_boolean_t is_lent);
+    void (*release)(struct afr_cached *cached);
     void (*released)(struct afr_cached *cached); /* or NULL */
 } afr_cached_kind_t;
 
@@ -42,10 +43,11 @@ typedef struct afr_cached {
     afr_inode_ctx_t *ctx;
     loc_t loc;
     call_frame_t *owner;
-    struct list_head users;   /* transactions */
-    struct list_head waiters; /* stubs, for the release or the attributes */
-    uint64_t locked;          /* children, a bit each */
-    int pending;              /* answers */
+    struct list_head users;       /* transactions */
+    struct list_head waiters;     /* stubs, for the release or the attributes */
+    uint64_t locked;              /* children, a bit each */
+    int pending;                  /* answers */
+    struct afr_cached *next_idle; /* of those that go together */
 
     /* Of a folder. */
     call_frame_t *taker;
@@ -56,7 +58,8 @@ typedef struct afr_cached {
 
     /* Of a file. */
     fd_t *fd;
-    uint64_t failed; /* children that keep their mark */
+    uint64_t failed;      /* children that keep their mark */
+    gf_boolean_t is_lent; /* at the release: DHT has the lock against a move */
     struct iatt attr;
     gf_boolean_t has_attr;
     gf_boolean_t is_attr_unsure; /* until a change runs alone */
