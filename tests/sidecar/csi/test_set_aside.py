@@ -266,7 +266,7 @@ def test_a_pvc_returns_from_the_trash_with_its_last_mark(kubernetes, run, noted,
     for item in kubernetes.claims:
         item["spec"]["volumeName"] = "static"
     wait_for("the PVCs are listed", leader._cluster.marks_by_handle)
-    leader._note_marks()
+    leader._notes.note_marks(leader._cluster, None)
     kubernetes.provisioner.delete(claim.id, is_snapshot=False)
     run("restore", claim.id, "--as", "again")
     assert kubernetes.claims[-1]["metadata"].get("annotations", {}).get(RESTORING_ANNOTATION, "") == mark
@@ -281,7 +281,7 @@ def test_a_new_pvc_of_a_retained_volume_gets_the_mark_and_can_drop_it(kubernetes
         kubernetes.claims = [{"metadata": marked("web", mark)["metadata"] | {"uid": uid}, "spec": bound}]
         leader._cluster = Cluster(kubernetes, "default")
         wait_for("the PVCs are listed", leader._cluster.marks_by_handle)
-        leader._note_marks()
+        leader._notes.note_marks(leader._cluster, None)
         return folder_notes.mark(kubernetes.provisioner.store.folder(record.id))
 
     bound, mark = {"volumeName": "static"}, "revert to monday"
@@ -300,7 +300,7 @@ def test_a_pvc_returns_from_the_trash_with_its_labels_and_annotations(kubernetes
     metadata = marked("web", "")["metadata"] | {"labels": {"app": "shop"}, "annotations": annotations}
     kubernetes.claims = [{"metadata": metadata, "spec": {"volumeName": "static"}}]
     wait_for("the PVCs are listed", leader._cluster.metadata_by_handle)
-    leader._note_metadata()
+    leader._notes.note_metadata(leader._cluster)
     kubernetes.claims.clear()
     kubernetes.provisioner.delete(claim.id, is_snapshot=False)
     run("restore", claim.id, "--as", name)
@@ -315,7 +315,7 @@ def test_a_volume_that_has_moved_to_another_namespace_is_in_the_trash_under_its_
     kubernetes.volumes[0]["spec"]["csi"]["volumeHandle"] = claim.id
     kubernetes.claims = [{"metadata": marked("web", "")["metadata"], "spec": {"volumeName": "static"}}]
     wait_for("the PVCs are listed", leader._cluster.metadata_by_handle)
-    leader._note_metadata()
+    leader._notes.note_metadata(leader._cluster)
     kubernetes.provisioner.delete(claim.id, is_snapshot=False)
     titles = {entry.id: entry.title for entry in reported(kubernetes.provisioner, {}).entries}
     assert titles[claim.id] == "web/files"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -18,31 +18,30 @@ from gluster_sidecar.claims.empty_claims import EmptyClaims
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.removal import Removals
 from gluster_sidecar.claims.space import promises
-from gluster_sidecar.claims.store import folder_notes
 from gluster_sidecar.claims.store.bricks import Bricks
 from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.records import Damaged, Record
 from gluster_sidecar.claims.usage import auditor, recount
-from gluster_sidecar.codec import encode
 from gluster_sidecar.common.formats.traffic import INTERVAL_SECONDS
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.election import Lease
 from gluster_sidecar.common.kube.event_recorder import USERS_SECONDS, Event, EventRecorder
 from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
-from gluster_sidecar.contract.claims import VIEW_PREFIX, Report, Restored, State
-from gluster_sidecar.contract.refusal import Code, Refusal
-from gluster_sidecar.errors import ApiError, SidecarError
+from gluster_sidecar.contract.claims import VIEW_PREFIX, Report, State
+from gluster_sidecar.errors import SidecarError
 
 from . import report, usage_notes
+from .claim_notes import ClaimNotes
 from .cluster import Cluster
 from .deferred import DeferredDeletions
 from .detacher import Detacher
 from .evictions import Evictions
 from .leadership import CALL_SECONDS, Leadership
 from .publisher import Publisher
-from .service import attributes, refusing
+from .service import refusing
 from .traffic import Collector
+from .trash_calls import TrashCalls
 
 log = logging.getLogger(__name__)
 
@@ -69,11 +68,10 @@ class Leader:
         self._had_snapshots_api: bool | None = None
         self.leadership = Leadership(Lease(api, namespace, pod, CONTROLLER))
         self._offered_term: object = None
-        self._noted_marks: dict[tuple[object, str, str], str] = {}
-        """By term, ID and the PVC's UID."""
         store = Store(root)
         copies = Copies(store, options.copy_rate * 1e6, _now, self.leadership.await_ready)
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
+        self._notes = ClaimNotes(store)
         self._recount = recount.Recount(store)
         self._removals = Removals(store)
         self._set_aside = set_aside_watcher.SetAsideWatcher(store)
@@ -123,8 +121,8 @@ class Leader:
         self._every(stop, "shared claims", 2.0, self._settle_loans)
         self._every(stop, "withdrawals", 0.5, self._cluster.note_withdrawals)
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
-        self._every(stop, "marks", 1.0, self._note_marks)
-        self._every(stop, "metadata", 1.0, self._note_metadata)
+        self._every(stop, "marks", 1.0, lambda: self._notes.note_marks(self._cluster, self.leadership.term))
+        self._every(stop, "metadata", 1.0, lambda: self._notes.note_metadata(self._cluster))
         self._every(stop, "multi-attach", 5.0, self._allow_several_nodes)
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "usage notes", usage_notes.ROUND_SECONDS, self._note_usage)
@@ -189,39 +187,6 @@ class Leader:
             self._cluster.snapshots(),
             self._removals.progress(),
         )
-
-    def _note_marks(self) -> None:
-        """Copies each PVC's mark to its folder, from which it returns after a time in the trash, or to a new
-        PVC of a retained volume."""
-        marks, store = self._cluster.marks_by_handle(), self.provisioner.store
-        earlier, self._noted_marks = self._noted_marks, {}
-        known = (record for record in store.all() if record.id in marks)
-        # The unmarked first, so that a borrower's mark follows at once on one that another has cleared.
-        for record in sorted(known, key=lambda record: marks[record.id][1]):
-            (claim, text), folder = marks[record.id], store.folder(record.id)
-            key, mark = (self.leadership.term, record.id, claim.uid), text[: report.MARK_LENGTH]
-            is_heir = record.lender and record.lender not in marks and not record.is_read_only
-            with suppress(OSError, ApiError):  # the next round tries again, as on a full disk
-                if not (mark or key in earlier) and (left := folder_notes.inherited_mark(folder, claim.uid)):
-                    self._cluster.mark(claim, left)
-                    continue
-                if is_heir and (mark or earlier.get(key) != mark):  # the files outlive this borrower
-                    folder_notes.pass_mark(folder, store.folder(record.lender), mark)
-                if earlier.get(key) != mark:
-                    folder_notes.set_mark(folder, mark)
-                    folder_notes.note_holder(folder, claim.uid)
-                self._noted_marks[key] = mark
-
-    def _note_metadata(self) -> None:
-        """Copies each PVC's name, labels and annotations to its record, because the PVC is gone before the
-        driver learns of its deletion. A retained volume can get a PVC of another name."""
-        wanted, store = self._cluster.metadata_by_handle(), self.provisioner.store
-        for known in store.all():
-            title, metadata = wanted.get(known.id, noted := (known.title, known.metadata))
-            if (title, metadata) != noted:
-                with suppress(OSError, Damaged, Refusal), store.locked(known.id) as record:
-                    if record is not None and record.state is State.READY:
-                        store.write(replace(record, title=title, metadata=metadata))
 
     def _note_usage(self) -> None:
         if self.report:
@@ -314,30 +279,7 @@ class Leader:
         self._full = full
         self._publisher.report(report.shortened(self.report))
 
-    # -- for `kubectl gluster claims`
-
     def operator_methods(self) -> dict[str, Callable[..., Any]]:
         guarded = refusing(self.may_answer)
-        return {"restore": guarded(self._restore), "discard": guarded(self._discard)}
-
-    def _restore(self, identity: str, title: str) -> Any:
-        record = self.provisioner.restore(identity, title)
-        self.provisioner.asked[record.id] = time.monotonic()  # its objects follow
-        modes = record.modes or ("ReadWriteMany",)
-        restored = Restored(
-            record.size, self._options.storage_class, attributes(record), modes, record.options
-        )
-        mark = folder_notes.mark(self.provisioner.store.folder(record.id))
-        return encode(replace(restored, id=record.id, mark=mark, metadata=record.metadata))
-
-    def _discard(self, identity: str, others: Sequence[str] = ()) -> None:
-        """Deletes orphans as their classes would, and ends the time of claims in the trash."""
-        entries = {entry.id: entry for entry in report.entries(self._sources())}
-        for each in (identity, *others):
-            found = entries.get(each)
-            if found is not None and found.state in (State.TRASHED, State.REMOVING):
-                self.provisioner.purge(each)
-            elif found is not None and found.state is State.ORPHAN:
-                self.provisioner.delete(each, is_snapshot=found.is_snapshot)
-            elif found is not None or self.provisioner.store.refresh(each):  # else it has gone by itself
-                raise Refusal(Code.FAILED_PRECONDITION, f"{each} is neither an orphan nor in the trash")
+        calls = TrashCalls(self.provisioner, self._options.storage_class, self._sources)
+        return {"restore": guarded(calls.restore), "discard": guarded(calls.discard)}

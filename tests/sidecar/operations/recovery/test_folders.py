@@ -56,7 +56,9 @@ def test_only_a_pvc_that_lacks_files_comes_back_from_the_trash_with_a_mark(site,
     source, created = Kubernetes(site), {}
     source.create = lambda _, body: created.update({body["metadata"]["name"]: body["metadata"]})
     leader = Leader(None, "default", "pod", site.store.root, Options("shared", 7, 0, 100, False))
-    monkeypatch.setattr(undelete, "call_controller", lambda *_, **words: leader._restore(**words))
+    leader.may_answer = lambda: True
+    restore = leader.operator_methods()["restore"]
+    monkeypatch.setattr(undelete, "call_controller", lambda *_, **words: restore(**words))
     for entry in site.publish().entries:
         site.provisioner.delete(entry.id, is_snapshot=False)
         undelete.restore(source, entry, "")

@@ -11,7 +11,7 @@ from gluster_sidecar.claims.store.records import Record
 from gluster_sidecar.cli.commands.backup.claims import Targets
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.claims import State
-from gluster_sidecar.csi.controller.leader import Leader
+from gluster_sidecar.csi.controller.claim_notes import ClaimNotes
 from gluster_sidecar.csi.controller.service import attributes
 from gluster_sidecar.operations.backup import marks, run
 from gluster_sidecar.operations.backup.catalog import Backup, Description
@@ -47,11 +47,11 @@ def delete_owner(site):
 
 def note_marks(site, **by_name):
     site.store.load()
-    leader = Mock(provisioner=site.provisioner, _noted_marks={})
-    leader._cluster.marks_by_handle.return_value = {
+    cluster = Mock()
+    cluster.marks_by_handle.return_value = {
         f"pvc-{name}": (Mock(uid=name), mark) for name, mark in by_name.items()
     }
-    Leader._note_marks(leader)
+    ClaimNotes(site.provisioner.store).note_marks(cluster, None)
 
 
 def begin_backup(site, borrower):
