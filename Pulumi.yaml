@@ -217,8 +217,8 @@ config:
   claimParameters:
     type: object
     default: {}
-    description: 'Parameters of that class, for new PVCs: `owner`, `group`, `mode`, `onDelete`, `holdSeconds`
-      and `multiAttach` (docs/claims.md).'
+    description: 'Parameters of that class, for new PVCs: `owner`, `group`, `mode`, `onDelete`, `holdSeconds`,
+      `multiAttach` and `snapshots` (docs/claims.md).'
   trashDays:
     default: 7
     description: Days for which the files of a deleted PVC can be restored.

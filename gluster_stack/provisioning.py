@@ -18,12 +18,13 @@ from gluster_stack.claim import own_claim
 from gluster_stack.resources.admission_policy import declare_policy, matching, rule
 from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.csi_controller import declare_controller
+from gluster_stack.resources.team import declare_team_role
 
 
 def declare_provisioning(
     name: str, args: GlusterClusterArgs, cluster: ClusterReference, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """Declares the controller and the class."""
+    """Declares the controller, the class, and the role for teams."""
     folder = GlusterClaimArgs(
         claim=contract.CONTROLLER,
         namespace=args.namespace,
@@ -56,7 +57,7 @@ def declare_provisioning(
             pulumi.ResourceOptions(replace_on_changes=["parameters"], delete_before_replace=True),
         ),
     )
-    return controller, storage_class
+    return controller, storage_class, declare_team_role(name, args, opts)
 
 
 def declare_claims_guard(

@@ -208,6 +208,25 @@ groups:
       summary: 'PVC {{ $labels.claim }} in namespace {{ $labels.claim_namespace }} is over 90 % full:
         soon its pods cannot add data.'
       runbook: docs/runbooks/GlusterClaimNearlyFull.md
+  - alert: GlusterSnapshotFailing
+    expr: max by (namespace, claim_namespace, claim) (max_over_time(gluster_claim_schedule_failing[5m]))
+      == 1
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'The scheduled snapshots of PVC {{ $labels.claim }} in namespace {{ $labels.claim_namespace
+        }} fail or are overdue: its recent changes cannot be restored from one.'
+      runbook: docs/runbooks/GlusterSnapshotFailing.md
+  - alert: GlusterSnapshotsStopped
+    expr: max by (namespace) (max_over_time(gluster_claims_scheduled[7d])) > 0 unless max by (namespace)
+      (max_over_time(gluster_claims_scheduled[5m]))
+    for: 60m
+    labels:
+      severity: warning
+    annotations:
+      summary: The controller does not report, so no PVC gets its scheduled snapshots.
+      runbook: docs/runbooks/GlusterSnapshotsStopped.md
   - alert: GlusterBackupOverdue
     expr: max by (namespace) (max_over_time(gluster_backup_overdue[5m])) == 1
     for: 15m

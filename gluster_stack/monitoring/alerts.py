@@ -223,6 +223,22 @@ ALERTS: Final = (
         f" / {_leader('gluster_claim_size_bytes', 'claim_namespace', 'claim')} > 0.9",
     ),
     Alert(
+        "GlusterSnapshotFailing",
+        WARNING,
+        15,
+        "The scheduled snapshots of PVC {claim} in namespace {claim_namespace} fail or are overdue: its"
+        " recent changes cannot be restored from one.",
+        f"{_leader('gluster_claim_schedule_failing', 'claim_namespace', 'claim')} == 1",
+    ),
+    Alert(
+        "GlusterSnapshotsStopped",
+        WARNING,
+        60,
+        "The controller does not report, so no PVC gets its scheduled snapshots.",
+        "max by (namespace) (max_over_time(gluster_claims_scheduled[7d])) > 0"
+        f" unless {_leader('gluster_claims_scheduled')}",
+    ),
+    Alert(
         "GlusterBackupOverdue",
         WARNING,
         15,

@@ -6,7 +6,16 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CLIENT, CONTROLLER, CONTROLLER_PORT, claims
+from gluster_sidecar.contract import (
+    BACKUP,
+    CLAIMS_NAME,
+    CLIENT,
+    CONTROLLER,
+    CONTROLLER_PORT,
+    SCHEDULED_LABEL,
+    claims,
+)
+from pulumi_kubernetes.admissionregistration import v1 as admission
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -15,6 +24,7 @@ from pulumi_kubernetes.rbac import v1 as rbac
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import pod
+from gluster_stack.resources.admission_policy import by_accounts, declare_policy, matching, require, rule
 from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.rbac import NAME as SIDECARS
 from gluster_stack.resources.rbac import Rules, allow, declare_lease, grant, grant_everywhere
@@ -71,6 +81,7 @@ CLUSTER_RULES: Final[Rules] = (
     (_SNAPSHOTS, "volumesnapshotcontents/status", ("update", "patch")),
     # The controller creates a class once the CRDs are there, and makes the driver its owner.
     (_SNAPSHOTS, "volumesnapshotclasses", (*_READ, "create")),
+    (_SNAPSHOTS, "volumesnapshots", ("create", "delete")),  # for schedules; a policy keeps it to theirs
     ("storage.k8s.io", "csidrivers", ("get",)),
     ("", "persistentvolumeclaims", ("patch",)),  # to show their usage to their own namespaces
     # Whether a Kubernetes node that has a ReadWriteOnce claim is gone, with its pods.
@@ -78,6 +89,7 @@ CLUSTER_RULES: Final[Rules] = (
     ("", "pods", ("list",)),
 )
 EVICTION_RULES: Final[Rules] = (("", "pods", ("get",)), ("", "pods/eviction", ("create",)))
+ONLY_SCHEDULED: Final = "the controller creates and deletes only the snapshots of schedules"
 
 _CLAIMS: Final = "claims"
 _WRITTEN: Final = ("/tmp",)
@@ -112,12 +124,13 @@ def _declare_rights(
     backups = rbac.PolicyRuleArgs(
         api_groups=[""], resources=["configmaps"], verbs=["get"], resource_names=[BACKUP]
     )
+    policy = declare_policy(f"{name}-schedules", "schedules", args, _schedule_limits(args), opts)
     return (
         declare_lease(own, CONTROLLER, args, opts),
         *grant(own, CONTROLLER, RULES, args, opts, {"configmaps": CLAIMS_NAME}),
         *declare_traffic_report(name, args, opts),
         *allow(f"{name}-last-backups", "gluster-last-backups", CONTROLLER, [backups], args, opts),
-        *grant_everywhere(own, "controller", CONTROLLER, rules, args, opts),
+        *grant_everywhere(own, "controller", CONTROLLER, rules, args, depending(opts, *policy)),
         # Claims may be in any namespace now, and so may the Events on them and their pods.
         rbac.ClusterRoleBinding(
             f"{name}-events",
@@ -129,6 +142,22 @@ def _declare_rights(
             ],
             opts=opts,
         ),
+    )
+
+
+def _schedule_limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    """Its provisioner puts finalizers on all snapshots, so an update must only leave the label alone."""
+    new, old = (f"{it}.metadata.?labels[?'{SCHEDULED_LABEL}'].orValue('')" for it in ("object", "oldObject"))
+    is_allowed = (
+        f"request.operation == 'UPDATE' ? {new} == {old}"
+        f" : (request.operation == 'CREATE' ? {new} : {old}) == '{args.namespace}'"
+    )
+    changes = rule(["volumesnapshots"], ["CREATE", "UPDATE", "DELETE"], group=_SNAPSHOTS)
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=matching(None, [changes]),
+        match_conditions=by_accounts(args.namespace, CONTROLLER),
+        validations=[require(["volumesnapshots"], is_allowed, ONLY_SCHEDULED)],
     )
 
 

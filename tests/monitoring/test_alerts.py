@@ -69,6 +69,15 @@ CASES: Final = (
         )
         for used in (90, 91)
     ),
+    case(
+        "GlusterSnapshotFailing",
+        ('gluster_claim_schedule_failing{claim_namespace="team",claim="files"}', always(1)),
+        claim_namespace="team",
+        claim="files",
+    ),
+    case("GlusterSnapshotsStopped", ("gluster_claims_scheduled", "3x10")),
+    case("GlusterSnapshotsStopped", ("gluster_claims_scheduled", "0x10"), fires=False),
+    case("GlusterSnapshotsStopped", ("gluster_claims_scheduled", always(3)), fires=False),
     case("GlusterNoCopyInSync", ('gluster_set_copies_in_sync{set="1"}', always(0)), set="1"),
     case(
         "GlusterOneCopyLeft",

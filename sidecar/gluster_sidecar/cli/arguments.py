@@ -12,9 +12,9 @@ from typing import Final
 from gluster_sidecar import __version__
 
 COMMANDS: Final = (
-    *("status", "check", "explain", "can-i", "who", "top", "claims", "usage", "backup", "import", "recover"),
-    *("split-brain", "scrub", "take-as-right", "certificate", "abandon", "page", "bundle", "replay"),
-    *("version", "image-context"),
+    *("status", "check", "explain", "can-i", "who", "top", "claims", "usage", "file", "backup", "import"),
+    *("recover", "split-brain", "scrub", "take-as-right", "certificate", "abandon", "page", "bundle"),
+    *("replay", "version", "image-context"),
 )
 """In the order of `--help`."""
 

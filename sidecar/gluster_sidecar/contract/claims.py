@@ -15,6 +15,7 @@ from .attachments import parse_switch
 from .objects import DOMAIN
 from .pvc_metadata import Metadata
 from .refusal import invalid
+from .snapshot_schedule import SnapshotSchedule
 
 FOLDER: Final = ".gluster-claims"
 """The folder in the volume's root that has a folder for each claim and snapshot. Static claims do not show
@@ -64,6 +65,8 @@ class Parameters:
     """How long a snapshot or a clone may hold the writers of its source."""
     multi_attach: bool = False
     """Whether several Kubernetes nodes may mount a ReadWriteOnce claim at once."""
+    snapshots: str = ""
+    """The `SnapshotSchedule` of a claim that has no annotation for it."""
 
 
 def parameters(given: Mapping[str, str]) -> Parameters:
@@ -75,6 +78,7 @@ def parameters(given: Mapping[str, str]) -> Parameters:
     """
     found = {"owner": 0, "group": 0, "mode": Parameters().mode, "holdseconds": Parameters().hold_seconds}
     on_delete, multi_attach = Parameters().on_delete, Parameters().multi_attach
+    snapshots = ""
     for key, value in given.items():
         name, text = re.sub("[-_]", "", key.lower()), value.strip().lower()
         if "/" in key:  # Kubernetes' own
@@ -96,11 +100,19 @@ def parameters(given: Mapping[str, str]) -> Parameters:
             )
         elif name == "multiattach":
             multi_attach = parse_switch(f"parameters: {key}", value)
+        elif name == "snapshots":
+            snapshots = str(SnapshotSchedule.parse(f"parameters: {key}", value))
         else:
-            known = "owner, group, mode, onDelete, holdSeconds, multiAttach"
+            known = "owner, group, mode, onDelete, holdSeconds, multiAttach, snapshots"
             raise invalid(f"parameters: {key}={value!r} is not known; known are {known}")
     return Parameters(
-        found["owner"], found["group"], found["mode"], on_delete, found["holdseconds"], multi_attach
+        found["owner"],
+        found["group"],
+        found["mode"],
+        on_delete,
+        found["holdseconds"],
+        multi_attach,
+        snapshots,
     )
 
 

@@ -25,6 +25,7 @@ class Reporter(StrEnum):
     NODE = "each storage node, about itself"
     LEADER = "the leader, about the cluster"
     CONTROLLER = "the controller, about provisioned PVCs"
+    SCHEDULES = "the controller, about scheduled snapshots"
     TRAFFIC = "the controller, about the traffic of provisioned PVCs"
 
 
@@ -217,6 +218,12 @@ METRICS: Final[Mapping[str, Metric]] = {
     ),
     "gluster_claims_removing": _of_claims("Deleted PVCs and snapshots whose files are being removed"),
     "gluster_claims_orphans": _of_claims("Folders without an object in Kubernetes, or the reverse"),
+    "gluster_claims_scheduled": Metric("PVCs that have a schedule of snapshots", (), Reporter.SCHEDULES),
+    "gluster_claim_schedule_failing": Metric(
+        "1 if a PVC's scheduled snapshots fail, are overdue or paused, or its schedule is not valid",
+        ("claim_namespace", "claim"),
+        Reporter.SCHEDULES,
+    ),
     "gluster_claim_requests_total": _of_traffic(
         "Requests of a Kubernetes node's pods to a PVC, by operation: read, write, other", "operation"
     ),

@@ -14,6 +14,7 @@ from . import (
     IMPORTED_FILES_ANNOTATION,
     RESTORING_ANNOTATION,
     USAGE_ANNOTATION,
+    file_versions,
 )
 
 COMMAND_ANNOTATIONS: Final = (
@@ -27,7 +28,13 @@ COMMAND_ANNOTATIONS: Final = (
 """These would be wrong on a restored PVC. A backup of 0.3.0 may have recorded one."""
 LONGEST_ANNOTATION: Final = 4096
 _TRANSIENT: Final = re.compile(
-    "|".join([r"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*", *map(re.escape, COMMAND_ANNOTATIONS)])
+    "|".join(
+        [
+            r"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*",
+            f"{re.escape(file_versions.PREFIX)}.*",
+            *map(re.escape, COMMAND_ANNOTATIONS),
+        ]
+    )
 )
 """Annotations that are about one object's life, and would be wrong on a new one."""
 

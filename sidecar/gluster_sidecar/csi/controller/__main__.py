@@ -74,7 +74,8 @@ def main() -> int:
 def _answer(leader: Leader, path: str) -> tuple[int, str]:
     if path == "/metrics":
         found = leader.report if leader.leadership.is_ready() else None
-        return 200, exposition.text({**(report.samples(found) if found else {}), **leader.traffic.samples})
+        of_claims = {**report.samples(found), **leader.scheduler.samples} if found else {}
+        return 200, exposition.text({**of_claims, **leader.traffic.samples})
     return (200, "ok\n") if path == "/healthz" else (404, "known: /healthz /metrics\n")
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final
@@ -25,6 +25,8 @@ from gluster_sidecar.contract.pvc_metadata import Metadata, lasting
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.csi import shares
 from gluster_sidecar.errors import ApiError
+
+from .wishes import Wishes
 
 _VOLUMES: Final = "/api/v1/persistentvolumes"
 _CLAIMS: Final = "/api/v1/persistentvolumeclaims"
@@ -104,6 +106,17 @@ class Cluster:
             for handle, claim in self._bound().items()
         }
 
+    def wishes(self) -> dict[str, Wishes] | None:
+        """Of the bound PVCs, by volume handle."""
+        volumes, claims = self._volumes.known(), self._claims.known()
+        if volumes is None or claims is None:
+            return None
+        return {handle: claim["wishes"] for handle, claim in _paired(volumes, claims).items()}
+
+    def needed_snapshots(self) -> set[str] | None:
+        claims = self._claims.known()
+        return None if claims is None else {claim["wishes"].needed_snapshot for claim in claims}
+
     def pending(self) -> set[str] | None:
         """Returns the names by which Kubernetes may ask for the volumes of PVCs that have none."""
         if (known := self._claims.known()) is None:
@@ -111,12 +124,7 @@ class Cluster:
         return {volume_name(claim["bound"].uid) for claim in known if not claim["volume"]}
 
     def _bound(self) -> dict[str, Object]:
-        bound = {(claim["title"], claim["volume"]): claim for claim in self._claims.known() or ()}
-        return {
-            volume["handle"]: bound[key]
-            for volume in self._volumes.known() or ()
-            if volume["handle"] and (key := (volume["title"], volume["metadata"]["name"])) in bound
-        }
+        return _paired(self._volumes.known() or (), self._claims.known() or ())
 
     def deleted(self) -> dict[str, str]:
         """Returns the handles of the objects that `is_deleted`, by their paths in the API."""
@@ -242,6 +250,16 @@ def is_deleted(item: Object) -> bool:
     )
 
 
+def _paired(volumes: Iterable[Object], claims: Iterable[Object]) -> dict[str, Object]:
+    """Returns the PVC of each of this driver's volumes, by its handle."""
+    bound = {(claim["title"], claim["volume"]): claim for claim in claims}
+    return {
+        volume["handle"]: bound[key]
+        for volume in volumes
+        if volume["handle"] and (key := (volume["title"], volume["metadata"]["name"])) in bound
+    }
+
+
 def _reduced(item: Object, handle: str | None, owner: Object | None) -> Object:
     name = item["metadata"]["name"]
     title = f"{owner.get('namespace')}/{owner.get('name')}" if owner else name
@@ -275,4 +293,5 @@ def _claim(item: Object) -> Object:
         "lists": {key: annotations.get(key, "") for key in (READERS_ANNOTATION, WRITERS_ANNOTATION)},
         "marks": marks([item]),
         "lasting": lasting(item["metadata"]),
+        "wishes": Wishes.of(item),
     }

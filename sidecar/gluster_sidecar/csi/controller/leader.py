@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, Final
 
@@ -31,7 +31,7 @@ from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
 from gluster_sidecar.contract.claims import VIEW_PREFIX, Report, State
 from gluster_sidecar.errors import SidecarError
 
-from . import report, usage_notes
+from . import report, self_service, usage_notes, version_lookup
 from .claim_notes import ClaimNotes
 from .cluster import Cluster
 from .deferred import DeferredDeletions
@@ -39,6 +39,9 @@ from .detacher import Detacher
 from .evictions import Evictions
 from .leadership import CALL_SECONDS, Leadership
 from .publisher import Publisher
+from .schedules import scheduler
+from .schedules.snapshots import ScheduledSnapshots
+from .schedules.troubles import Troubles
 from .service import refusing
 from .traffic import Collector
 from .trash_calls import TrashCalls
@@ -90,6 +93,16 @@ class Leader:
         self._device: int | None = None
         self._publisher = Publisher(api, namespace)
         self._usage_notes = usage_notes.UsageNotes(api, namespace)
+        self.scheduler = scheduler.Scheduler(
+            ScheduledSnapshots(api, namespace),
+            Troubles(self._outbox.put),
+            timedelta(days=options.trash_days),
+            lambda: self.leadership.is_ready(),
+        )
+        lookup = version_lookup.VersionLookup(api, namespace, pod, store, options.storage_class, _now)
+        self._teams = self_service.SelfService(
+            self._cluster, self.provisioner, self.scheduler, lookup, lambda: self._recount.used.copy()
+        )
         self.report: Report | None = None
         """The latest, with all entries."""
 
@@ -127,6 +140,9 @@ class Leader:
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "usage notes", usage_notes.ROUND_SECONDS, self._note_usage)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
+        self._every(stop, "headroom", self_service.HEADROOM_SECONDS, self._teams.measure)
+        self._every(stop, "schedules", scheduler.ROUND_SECONDS, self._teams.follow_schedules)
+        self._every(stop, "versions", version_lookup.ROUND_SECONDS, self._teams.answer_questions)
         if self._options.evict:
             self._every(stop, "evictions", 3.0, self._evict)
         self.leadership.run(stop)

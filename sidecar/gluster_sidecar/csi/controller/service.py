@@ -156,7 +156,7 @@ class Controller:
                     Code.OUT_OF_RANGE, f"storage {size(least)} is less than the source's {size(needed)}"
                 )
         if title and not known and self.is_ephemeral(title):
-            parameters = replace(parameters, on_delete=claims.OnDelete.REMOVE)
+            parameters = replace(parameters, on_delete=claims.OnDelete.REMOVE, snapshots="")
         wanted = Record(
             name=asked.name,
             size=least or min(DEFAULT_SIZE, most or DEFAULT_SIZE),

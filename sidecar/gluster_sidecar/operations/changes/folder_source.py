@@ -38,7 +38,6 @@ _PROGRESS: Final = re.compile(r"\s*(\d+) +\d+% ")
 _REPLACED_FOLDER: Final = re.compile(r"rsync: \[sender\] .*: Not a directory \(20\)")
 _PARTIAL, _VANISHED = 23, 24
 _NO_SPACE, _NO_QUOTA = "No space left on device", "Disk quota exceeded"
-_READ_ALL: Final = "let root read all (NFS: no_root_squash)"
 
 
 @dataclass(slots=True)
@@ -77,13 +76,17 @@ class FolderSource:
     require_whole: Callable[[], None]
     """Raises ChangeFailed if the folder may show less than it has."""
     skipped: Collection[Names] = ()
+    below: Names = ()
+    """The only path that is concerned."""
+    to_read: str = "let root read all (NFS: no_root_squash)"
+    """The way out if an entry may not be read."""
 
     def entries(self) -> Iterator[Entry]:
         try:
-            yield from scan(self.top, skipped=self.skipped)
+            yield from scan(self.top, self.below, self.skipped)
         except PermissionError as error:
             raise ChangeFailed(
-                f"cannot read an entry named {error.filename!r} in the source: {_READ_ALL}"
+                f"cannot read an entry named {error.filename!r} in the source: {self.to_read}"
             ) from error
         self.require_whole()
         if look(self.top, ()) is None:
@@ -93,7 +96,7 @@ class FolderSource:
         try:
             return are_equal((self.top, entry.names), (self.target, present.names), reads=self.reads)
         except PermissionError as error:
-            raise ChangeFailed(f"cannot read {entry.path!r} in the source: {_READ_ALL}") from error
+            raise ChangeFailed(f"cannot read {entry.path!r} in the source: {self.to_read}") from error
 
     def portions(self, comparison: Comparison, most_bytes: int) -> Iterator[Portion]:
         """All names of a file are in one portion, so that it is copied once."""
@@ -160,7 +163,7 @@ class FolderSource:
         error = error.replace(f"{loaded}/", "/").replace(f"{self.top}/", "/")
         failed = count(result.errors, "entry", "entries")
         if side == "[sender":
-            return f"cannot read {failed} of the source ({error}): {_READ_ALL}"
+            return f"cannot read {failed} of the source ({error}): {self.to_read}"
         if result.errors:
             return f"{failed} cannot be written ({error or side}): see `kubectl gluster status`"
         return f"rsync has ended with status {result.status}: repeat the command"

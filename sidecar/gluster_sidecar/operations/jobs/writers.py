@@ -43,7 +43,7 @@ def writers(storage: Source, targets: Sequence[Claim]) -> dict[str, str]:
             for claim in writable
             if overlap(claim.folder, target.folder)
             for pod in pods(claim.namespace)
-            if claim.name in _written(pod) and not (target.folder and _is_sample_app(pod))
+            if claim.name in written_claims(pod) and not (target.folder and _is_sample_app(pod))
         }
         if names:
             named[target.title] = f"pod{'s' * (len(names) > 1)} {first_few(sorted(names), MOST_NAMED)}"
@@ -63,7 +63,7 @@ def _is_sample_app(pod: Object) -> bool:
     return (pod["metadata"].get("labels") or {}).get("name") == SAMPLE_APP
 
 
-def _written(pod: Object) -> Iterator[str]:
+def written_claims(pod: Object) -> Iterator[str]:
     spec, behind = pod["spec"], claims_of(pod)
     kinds = ("containers", "initContainers", "ephemeralContainers")
     mounts = [

@@ -19,7 +19,10 @@ from .manifests import CLASS, PVCS, SHOP, STORAGE, VOLUMES
 from .storage import CLAIMS
 
 TRASH_DAYS = 7
-_LEFT_OUT = ("snapshot API", "snapshot class", "attachments", "deleted objects", "deferred deletions")
+_LEFT_OUT = (
+    *("snapshot API", "snapshot class", "attachments", "deleted objects", "deferred deletions"),
+    *("headroom", "schedules", "versions"),
+)
 
 
 class Controller(leader.Leader):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from http import HTTPStatus
 
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
@@ -55,9 +56,19 @@ def _use(storage: Source, claim: Object, pods: Iterable[Object]) -> _Use | None:
         return None
     if "ReadWriteOncePod" in modes:
         raise Unavailable(f"PVC {name} is ReadWriteOncePod: stop pod {pod['metadata']['name']} first")
-    volume = find(storage, VOLUMES, claim["spec"].get("volumeName", ""))
+    volume = _volume(storage, claim)
     if volume and volume["spec"].get("csi", {}).get("driver") == driver_name(storage.namespace):
         excludes_others = is_exclusive(volume, claim)
     else:
         excludes_others = is_single_node(modes)
     return _Use(name, pod["metadata"]["name"], pod["spec"]["nodeName"], excludes_others)
+
+
+def _volume(storage: Source, claim: Object) -> Object | None:
+    """A team may not read it."""
+    try:
+        return find(storage, VOLUMES, claim["spec"].get("volumeName", ""))
+    except Unavailable as error:
+        if error.status != HTTPStatus.FORBIDDEN:
+            raise
+        return None
