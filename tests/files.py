@@ -21,7 +21,7 @@ _KINDS = (
 )
 
 
-def fill(top, big=None):
+def fill(top, big=None, *, has_acls=True):
     for folder in ("a/b", "empty"):
         (top / folder).mkdir(parents=True)
     (top / "a/b/big").write_bytes(big or random.randbytes(700_000))
@@ -30,8 +30,9 @@ def fill(top, big=None):
     subprocess.run(["sh", "-ec", _KINDS], cwd=top, check=True)
     for path in (top, top / "a", top / "a/b/big"):
         os.setxattr(path, "user.colour", b"blue\0\xff")
-    os.setxattr(top / "holes", "system.posix_acl_access", ACL)
-    os.setxattr(top / "a", "system.posix_acl_default", ACL)
+    if has_acls:
+        os.setxattr(top / "holes", "system.posix_acl_access", ACL)
+        os.setxattr(top / "a", "system.posix_acl_default", ACL)
 
 
 def described(top, without=None):

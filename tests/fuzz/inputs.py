@@ -26,9 +26,9 @@ def serialized(key, value):
     return pack(">III", 1, len(key) - 1, len(value)) + key + value
 
 
-def bulk_file(name):
-    xattrs = b"user.a\0" + pack(">I", 1) + b"b"
-    head = pack(">16sIIIQ36xIII", NEW.bytes, 0o100644, 1, 1, 4, len(name), len(xattrs), 4)
+def bulk_file(name, key=b"user.a\0", gfid=NEW):
+    xattrs = key + pack(">I", 1) + b"b"
+    head = pack(">16sIIIQ36xIII", gfid.bytes, 0o100644, 1, 1, 4, len(name), len(xattrs), 4)
     return head + name + xattrs + b"data"
 
 
@@ -106,11 +106,15 @@ SEEDS = {
         ),
         "journal": message({"command": "journal/brick/1", "journal": bytes(50)}),
         "read": message({"command": "read/file/other", "user.a": "b", "glusterfs.content": b"data"}),
+        "inspect": message({"command": "inspect/file", "trusted.glusterfs.shared": "1 0"}),
         "create": message({"command": "create/", "value": bulk_file(b"a\0") + bulk_file(b"b\0")}),
         **{command: message({"command": f"{command}/brick"}) for command in ("bricks", "room", "sync")},
     },
     "posix": {
         "bulk": message({"glusterfs.bulk-create": bulk_file(b"new\0")}),
+        "link": message(
+            {"glusterfs.bulk-create": bulk_file(b"new\0", b"trusted.glusterfs.shared\0", UUID(int=2))}
+        ),
         "refill": refill(b"new\0", serialized(b"trusted.gfid\0", NEW.bytes)),
         "subfolder": refill(
             b"new/\0",

@@ -89,4 +89,5 @@ def _may_go(provisioner: Provisioner, record: Record) -> bool:
     if any(other.needs == record.id for other in store.all()) or (may_be_shown and store.damaged()):
         return False
     with store.locked(record.id) as found:
-        return found is not None and found.state is State.REMOVING
+        is_linked_to = provisioner.copies.links_to(record.id)
+        return found is not None and found.state is State.REMOVING and not is_linked_to

@@ -21,7 +21,7 @@ from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import DATA, OnDelete, Parameters, State, view_name
 from gluster_sidecar.contract.refusal import Code, Refusal
 
-from .copies import drafts
+from .copies import drafts, sharing
 from .copies.runner import Copies, Job
 from .store import folder_notes, records
 from .store.bricks import Bricks
@@ -81,7 +81,7 @@ class Provisioner:
             return None
 
     def promised(self) -> int:
-        return sum(record.promised for record in self.store.all())
+        return sum(map(self.store.promised, self.store.all()))
 
     def ready(self, identity: str, *, is_snapshot: bool) -> Record:
         with self.store.locked(identity) as record:
@@ -137,7 +137,8 @@ class Provisioner:
                 )
             is_metered = not self.store.is_set_aside(source.shown)
             used = Meter(self.store.folder(source.shown)).used() if is_metered else source.copied
-            return self._add_under_free_id(replace(wanted, origin=source.shown, copied=used))
+            new = replace(wanted, origin=source.shown, copied=used)
+            return self._add_under_free_id(sharing.expected(new, self.store.all()))
 
     def _add_borrower(self, wanted: Record, owner: Record) -> Record:
         """The caller has locked the owner. The borrower's size is the owner's quota."""
@@ -162,7 +163,7 @@ class Provisioner:
 
     def _promise(self, record: Record, before: Record | None) -> Record:
         """Writes the record if the bound on overcommit allows it."""
-        more = record.promised - (before.promised if before else 0)
+        more = max(0, self.store.promised(record) - (self.store.promised(before) if before else 0))
         with self._promises:
             # In this order, a PVC that is deleted meanwhile counts twice rather than not at all.
             promised, allowed = self.promised(), self.allowed(counts_trash=not record.is_for_backup)
@@ -189,7 +190,7 @@ class Provisioner:
                 _make_data(data, record.parameters)
             elif not record.is_view and not data.exists():
                 is_still = record.origin.startswith("snapshot-") or self.store.is_set_aside(record.origin)
-                return self.copies.start(record, is_still=is_still)
+                return self.copies.start(record, self._promise, is_still=is_still)
             elif not record.is_for_backup:
                 drafts.remove(data.parent)
             (meter := Meter(data.parent)).set(limit=record.size)

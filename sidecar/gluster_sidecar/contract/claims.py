@@ -205,6 +205,7 @@ class Entry:
     """`NAMESPACE/NAME` of the claim or the VolumeSnapshot; empty if not known."""
     size: int = 0
     used: int | None = None
+    """For a snapshot, what it adds to the earlier ones."""
     is_snapshot: bool = False
     source: str = ""
     """The ID that it was made from."""

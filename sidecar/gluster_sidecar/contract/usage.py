@@ -28,6 +28,10 @@ class Usage:
     """When its last complete backup began."""
     is_withdrawn: bool = False
     has_outage: bool = False
+    snapshot_costs: tuple[int | None, ...] = ()
+    """The bytes that each of `snapshots` adds to the earlier ones."""
+    snapshot_bytes: int | None = None
+    """What all its snapshots take together."""
 
     def text(self) -> str:
         return json.dumps(encode(self), separators=(",", ":"))

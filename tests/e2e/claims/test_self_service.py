@@ -50,7 +50,8 @@ def test_a_namespaces_admin_sees_its_own_pvcs_and_no_others(team, other_team, tm
 
         wait_for("it shows the usage, the snapshot and the backup", is_complete)
         assert re.search(
-            r"files +1 GiB +8.* MiB +monday +20", stack.checked("usage", token, "-n", team.namespace)
+            r"files +1 GiB +8.* MiB +monday \(8.* MiB\) +8.* MiB +20",
+            stack.checked("usage", token, "-n", team.namespace),
         )
     assert "forbidden" in stack.checked("usage", token, "-n", other_team.namespace, code=2)
     assert "`kubectl gluster usage`" in stack.checked("claims", token, code=2)

@@ -8,7 +8,7 @@ from contextlib import ExitStack, closing
 from functools import partial
 
 import pytest
-from gluster_sidecar.claims.copies.engine import steps
+from gluster_sidecar.claims.copies.engine import on_bricks, steps
 from gluster_sidecar.claims.copies.engine.tree_copy import TreeCopy
 from gluster_sidecar.claims.copies.engine.writer import BricksChangedError
 from gluster_sidecar.claims.store.bricks import Bricks
@@ -126,7 +126,10 @@ def test_a_copy_goes_on_from_a_checkpoint_of_the_last_release(copy):
 
 def test_a_busy_file_is_copied_about_once(claims, copy, monkeypatch):
     copy.fill(0)
-    amounts, pread = [], os.pread
+    amounts, pread, ask = [], os.pread, on_bricks.copy
+    monkeypatch.setattr(
+        on_bricks, "copy", lambda *asked: (done := ask(*asked)) and (amounts.append(done.bytes_read) or done)
+    )
     monkeypatch.setattr(os, "pread", lambda fd, size, at: amounts.append(size) or pread(fd, size, at))
     with writing(claims.pool, B, claims.inside(copy.claim), PAGES, "pages"):
         claims.snapshot(copy.claim)

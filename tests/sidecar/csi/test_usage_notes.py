@@ -55,7 +55,8 @@ def test_pvcs_that_refuse_a_write_hold_up_no_others():
 
 def test_a_pvc_shows_nothing_of_another_namespace_or_of_an_earlier_pvc():
     snapshots = (
-        Entry(title, State.READY, title, is_snapshot=True, source="id") for title in ("a/mine", "b/old")
+        Entry(title, State.READY, title, used=5, is_snapshot=True, source="id")
+        for title in ("a/mine", "b/old")
     )
     report = Report(
         NOW, 0, 0, 0, entries=(Entry("id", State.READY, "a/files", 100, 7, note="b/x"), *snapshots)
@@ -63,14 +64,26 @@ def test_a_pvc_shows_nothing_of_another_namespace_or_of_an_earlier_pvc():
     claims = {"id": BoundClaim("a/files", "uid", NOW - DAY), "a/static": BoundClaim("a/static", "uid", NOW)}
     for backup, shown in ((NOW, NOW), (NOW - 2 * DAY, None)):
         ((_, usage),) = usages(report, claims, {"a/files": backup})
-        assert usage == Usage(NOW, 100, 7, ("mine",), 1, shown)
+        assert usage == Usage(NOW, 100, 7, ("mine",), 1, shown, snapshot_costs=(5,), snapshot_bytes=5)
     assert lasting({"annotations": {USAGE_ANNOTATION: usage.text()}}) == Metadata()
 
 
 def test_the_command_says_what_is_old_or_unknown():
-    usage = Usage(NOW, 1 << 30, 1 << 20, ("a", "b", "c", "d"), 30, NOW)
+    usage = Usage(
+        NOW,
+        1 << 30,
+        1 << 20,
+        ("a", "b", "c", "d"),
+        30,
+        NOW,
+        snapshot_costs=(1 << 20, 0),
+        snapshot_bytes=3 << 20,
+    )
     _, fresh, old, new = screen({"fresh": usage, "old": replace(usage, at=NOW - DAY), "new": None}, NOW)
-    assert " ".join(fresh.split()) == "fresh 1 GiB 1 MiB a, b, c and 27 more 2027-01-04 00:00"
+    assert (
+        " ".join(fresh.split())
+        == "fresh 1 GiB 1 MiB a (1 MiB), b (0 B), c and 27 more 3 MiB 2027-01-04 00:00"
+    )
     assert "last reported 2027-01-03" in old
     assert "not reported yet" in new
 

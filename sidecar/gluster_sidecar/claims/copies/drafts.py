@@ -16,7 +16,7 @@ from gluster_sidecar.claims.store.records import Record
 from gluster_sidecar.common.system.file_locks import try_lock
 from gluster_sidecar.contract.claims import DATA, State
 
-from .engine.tree_copy import CHECKPOINT
+from .engine.tree_copy import CHECKPOINT, SHARING_CHECKPOINT
 
 LOCK_SECONDS: Final = 60.0
 """The bricks free the locks of a dead node sooner."""
@@ -27,11 +27,15 @@ def _drafts(folder: Path) -> list[Path]:
     return sorted(folder.glob(f"{_PREFIX}*"))
 
 
+def _checkpoints(draft: Path) -> list[Path]:
+    return [draft / CHECKPOINT, draft / SHARING_CHECKPOINT]
+
+
 @contextmanager
 def locked(folder: Path, check: Callable[[], None]) -> Iterator[Path]:
     """Yields the draft of an earlier attempt, or a new one if a former leader may still write into that."""
     end = time.monotonic() + LOCK_SECONDS
-    earlier = [draft for draft in _drafts(folder) if (draft / CHECKPOINT).exists()]
+    earlier = [draft for draft in _drafts(folder) if any(map(Path.exists, _checkpoints(draft)))]
     with ExitStack() as stack:
         for draft in [*earlier, folder / f"{_PREFIX}{secrets.token_hex(4)}"]:
             draft.mkdir(0o700, exist_ok=True)
@@ -49,7 +53,8 @@ def locked(folder: Path, check: Callable[[], None]) -> Iterator[Path]:
 def remove(folder: Path, but: Path | None = None) -> None:
     for draft in _drafts(folder):
         if draft != but:
-            (draft / CHECKPOINT).unlink(missing_ok=True)
+            for checkpoint in _checkpoints(draft):
+                checkpoint.unlink(missing_ok=True)
             shutil.rmtree(draft)
 
 

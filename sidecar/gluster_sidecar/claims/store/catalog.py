@@ -51,6 +51,16 @@ class Store:
     def all(self) -> list[Record]:
         return sorted(self._records.copy().values(), key=lambda record: record.id)
 
+    def shared(self, record: Record) -> int:
+        """Returns how much of a snapshot an earlier one already counts."""
+        earlier = ((self._records.get(identity), amount) for identity, amount in record.shares)
+        return next((amount for other, amount in earlier if other and other.state is State.READY), 0)
+
+    def promised(self, record: Record) -> int:
+        """A refill keeps hard links, so a shared file counts once. It keeps no reflinks, so those count in
+        full."""
+        return max(0, record.promised - self.shared(record))
+
     def is_set_aside(self, identity: str) -> bool:
         record = self._records.get(identity)
         return record is not None and record.aside is not None

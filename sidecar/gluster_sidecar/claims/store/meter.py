@@ -23,6 +23,8 @@ from .locks import Locks
 FILE: Final = "meter"
 NAME_BYTES: Final = 4096
 """What each name costs, besides the length of a file."""
+LINK_BYTES: Final = 64
+"""What a name costs a snapshot whose file an earlier one has too: its entry in the folder."""
 _TERMS: Final = "user.claim.terms"
 _COUNTERS: Final = "user.claim.counters"
 _INODES: Final = "user.claim.inodes"

@@ -69,6 +69,10 @@ class Record:
     A borrower has no field beyond this."""
     copied: int = 0
     """The usage of the copy when it was made."""
+    generation: int = 0
+    """Of a snapshot: one more than that of the snapshot to which it has linked its unchanged files."""
+    shares: tuple[tuple[str, int], ...] = ()
+    """Earlier snapshots, the latest first, and how much of `copied` takes no room while each is ready."""
     id: str = ""
     """The name of the folder. This and the next two fields are not in the file."""
     state: State = State.CREATING
@@ -111,6 +115,7 @@ class Record:
 
     @property
     def promised(self) -> int:
+        """If it shared no files: see `Store.promised`."""
         if self.is_view or self.aside or self.state not in (State.CREATING, State.READY):
             return 0
         return self.copied if self.is_snapshot else self.size

@@ -70,7 +70,7 @@ class Recount:
     def _usage(self, record: Record) -> int | None:
         meter, last = Meter(self._store.folder(record.id)), self.used.get(record.id)
         if record.is_snapshot or record.is_view or record.aside:
-            return record.copied
+            return record.copied - self._store.shared(record)
         if record.state is State.CREATING:
             return None
         if has_meter(record):

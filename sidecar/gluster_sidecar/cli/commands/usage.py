@@ -24,7 +24,7 @@ def register(commands: Subparsers) -> None:
     parser = commands.add_parser(
         "usage",
         parents=[common.connection_flags(whose="the PVCs")],
-        help="show the usage, the snapshots and the last backup of one namespace's PVCs",
+        help="show the usage, the snapshots with their cost, and the last backup of one namespace's PVCs",
     )
     parser.add_argument("-o", "--output", choices=["json"], help="print JSON, for programs")
 
@@ -52,12 +52,12 @@ def _ours(items: list[Object]) -> Iterator[tuple[str, Usage | None]]:
 
 def screen(claims: Mapping[str, Usage | None], now: datetime) -> Iterator[str]:
     rows = [(name, *_cells(usage, now)) for name, usage in claims.items()]
-    return table([("PVC", "SIZE", "USED", "SNAPSHOTS", "LAST BACKUP (UTC)", "NOTE"), *rows])
+    return table([("PVC", "SIZE", "USED", "SNAPSHOTS", "IN SNAPSHOTS", "LAST BACKUP (UTC)", "NOTE"), *rows])
 
 
 def _cells(usage: Usage | None, now: datetime) -> tuple[str, ...]:
     if usage is None:
-        return "?", "?", "?", "?", "not reported yet; `kubectl describe pvc` may say why"
+        return "?", "?", "?", "?", "?", "not reported yet; `kubectl describe pvc` may say why"
     notes = ["the share is withdrawn"] if usage.is_withdrawn else []
     if usage.has_outage:
         notes.append("a part of the storage is down, so files may be unavailable")
@@ -65,12 +65,19 @@ def _cells(usage: Usage | None, now: datetime) -> tuple[str, ...]:
         notes.append("the usage is not measured yet")
     if now - usage.at > 2 * RENEWAL:
         notes.append(f"last reported {usage.at:%Y-%m-%d %H:%M} UTC; ask the storage's operator")
-    named = usage.snapshots[:MOST_NAMED]
+    costs = dict(zip(usage.snapshots, usage.snapshot_costs, strict=False))
+    named = [
+        name if (cost := costs.get(name)) is None else f"{name} ({size(cost)})"
+        for name in usage.snapshots[:MOST_NAMED]
+    ]
     more = usage.snapshot_count - len(named)
     return (
         "-" if usage.size is None else size(usage.size),
         "?" if usage.used is None else size(usage.used),
         ", ".join(named) + (f" and {more} more" if more else "") or "-",
+        ("?" if usage.snapshot_count else "-")
+        if usage.snapshot_bytes is None
+        else size(usage.snapshot_bytes),
         f"{usage.last_backup:%Y-%m-%d %H:%M}" if usage.last_backup else "none",
         "; ".join(notes),
     )

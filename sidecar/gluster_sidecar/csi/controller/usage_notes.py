@@ -11,7 +11,7 @@ from typing import Final
 from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.common.kube.parse.backup import backup_state
 from gluster_sidecar.contract import BACKUP, USAGE_ANNOTATION
-from gluster_sidecar.contract.claims import Report, State
+from gluster_sidecar.contract.claims import Entry, Report, State
 from gluster_sidecar.contract.usage import MOST_SNAPSHOTS, RENEWAL, Usage
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 
@@ -62,20 +62,29 @@ def usages(
     report: Report, claims: Mapping[str, BoundClaim], backups: Mapping[str, datetime]
 ) -> Iterator[tuple[BoundClaim, Usage]]:
     """Leaves out a static PVC that has nothing to tell."""
-    entries, snapshots = {entry.id: entry for entry in report.entries}, dict[str, list[str]]()
+    entries, snapshots = {entry.id: entry for entry in report.entries}, dict[str, list[Entry]]()
     for snapshot in report.entries:
         if snapshot.is_snapshot and snapshot.state is State.READY:
-            snapshots.setdefault(snapshot.source, []).append(snapshot.title)
+            snapshots.setdefault(snapshot.source, []).append(snapshot)
     for handle, claim in claims.items():
         entry, backup = entries.get(handle), backups.get(claim.title)
         if backup and backup < claim.created:  # of an earlier PVC with that name
             backup = None
         own = claim.title.partition("/")[0] + "/"  # a restored PVC may have left snapshots in another
-        names = sorted(
-            title.removeprefix(own) for title in snapshots.get(handle, ()) if title.startswith(own)
-        )
+        costs = {
+            one.title.removeprefix(own): one.used
+            for one in snapshots.get(handle, ())
+            if one.title.startswith(own)
+        }
+        names = tuple(sorted(costs)[:MOST_SNAPSHOTS])
         usage = Usage(
-            report.at, None, None, (*names[:MOST_SNAPSHOTS],), len(names), backup, claim.is_withdrawn
+            report.at,
+            snapshots=names,
+            snapshot_count=len(costs),
+            last_backup=backup,
+            is_withdrawn=claim.is_withdrawn,
+            snapshot_costs=tuple(costs[name] for name in names),
+            snapshot_bytes=None if None in costs.values() or not costs else sum(filter(None, costs.values())),
         )
         if entry:
             used = None if claim.is_withdrawn else entry.used

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import logging
 import os
 import stat
 import struct
@@ -15,6 +17,10 @@ from gluster_sidecar.claims.store.tree import path_of
 
 from .files import File
 
+log = logging.getLogger(__name__)
+
+SHARED: Final = "trusted.glusterfs.shared"
+"""A file with only this attribute is not created, but gets another name."""
 MOST_BYTES: Final = 1 << 16
 MOST_FILES: Final = 128
 MOST_LOOKUPS: Final = 15
@@ -25,14 +31,14 @@ _LENGTH: Final = struct.Struct(">I")
 _SECOND: Final = 10**9
 
 
-def read(folder: int, names: Iterable[str]) -> dict[str, File | None]:
+def read(folder: int, names: Iterable[str], command: str = "read") -> dict[str, File | None]:
     """Returns those that it can tell, with None for a missing one. Only small regular files are complete."""
     left, files, most = list(names), dict[str, File | None](), MOST_LOOKUPS
     while left:
         asked = left[:most]
-        while len(os.fsencode(command := "/".join([f"{PREFIX}read", *asked]))) > _MOST_NAME_BYTES:
+        while len(os.fsencode(request := "/".join([PREFIX + command, *asked]))) > _MOST_NAME_BYTES:
             asked.pop()
-        reply = dict(_decoded(os.getxattr(path_of(folder), command))) if asked else {}
+        reply = dict(_decoded(os.getxattr(path_of(folder), request))) if asked else {}
         files |= reply
         left = [name for name in left if name not in reply] if reply else left[len(asked) or 1 :]
         most = min(MOST_LOOKUPS, 2 * len(reply) or 1)
@@ -42,6 +48,7 @@ def read(folder: int, names: Iterable[str]) -> dict[str, File | None]:
 def _decoded(reply: bytes) -> Iterator[tuple[str, File | None]]:
     at = 0
     while at < len(reply):
+        gfid = reply[at : at + 16]
         _, inode, mode, owner, group, size, *times, name_length, xattrs_length, length = _HEAD.unpack_from(
             reply, at
         )
@@ -57,7 +64,7 @@ def _decoded(reply: bytes) -> Iterator[tuple[str, File | None]]:
         }
         attributes = os.stat_result((mode, inode, 0, 1, owner, group, size, *times[::2]), exact)
         blocks = [reply[at : at + length]] if length else []
-        yield name, File(attributes, xattrs, blocks=blocks) if mode else None
+        yield name, File(attributes, xattrs, blocks=blocks, gfid=gfid) if mode else None
         at += length
 
 
@@ -69,7 +76,9 @@ def batches(files: Mapping[str, File]) -> Iterator[tuple[dict[str, int], bytes]]
         # The sticky bit marks a file that moves.
         if not stat.S_ISREG(file.found.st_mode) or file.found.st_mode & stat.S_ISVTX:
             continue
-        inode, record = _encoded(name, file, prefix + uuid.uuid4().bytes[2:])
+        inode, record = _encoded(
+            name, file, file.gfid if SHARED in file.xattrs else prefix + uuid.uuid4().bytes[2:]
+        )
         if len(record) > MOST_BYTES:
             continue
         if len(records) + len(record) > MOST_BYTES or len(inodes) == MOST_FILES:
@@ -86,7 +95,7 @@ def _encoded(name: str, file: File, gfid: bytes) -> tuple[int, bytes]:
     xattrs = (
         os.fsencode(key) + b"\0" + _LENGTH.pack(len(value)) + value for key, value in file.xattrs.items()
     )
-    contents = b"".join(file.blocks).ljust(source.st_size, b"\0") if file.blocks else b""
+    contents = file.contents
     parts = (os.fsencode(name) + b"\0", b"".join(xattrs), contents)
     times = (source.st_atime_ns, source.st_mtime_ns, time.time_ns())
     head = _HEAD.pack(
@@ -97,6 +106,14 @@ def _encoded(name: str, file: File, gfid: bytes) -> tuple[int, bytes]:
     return inode, b"".join((head, *parts))
 
 
-def create(folder: int, records: bytes) -> None:
-    """Syncs nothing. After an OSError, any of the files may exist."""
-    os.setxattr(path_of(folder), f"{PREFIX}create/", records)
+def create(folder: int, names: Iterable[str], records: bytes) -> bool:
+    """Syncs nothing. Returns False if it has failed, and none of the names exists."""
+    try:
+        os.setxattr(path_of(folder), f"{PREFIX}create/", records)
+    except OSError as error:
+        log.warning("a batch of files has failed, so they are written one by one: %s", error)
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(name, dir_fd=folder)
+        return False
+    return True

@@ -31,6 +31,8 @@ class File:
     """The contents, `BLOCK` bytes apart. A hole is empty."""
     handle: int | None = None
     """Of a regular file, within `read`."""
+    gfid: bytes = b""
+    """Of one that was read in a batch."""
 
     @property
     def is_special(self) -> bool:
@@ -40,6 +42,11 @@ class File:
     def is_complete(self) -> bool:
         """False if its contents are left out."""
         return bool(self.blocks) or not self.found.st_size or not stat.S_ISREG(self.found.st_mode)
+
+    @property
+    def contents(self) -> bytes:
+        """Of a small file; empty if they are left out."""
+        return b"".join(self.blocks).ljust(self.found.st_size, b"\0") if self.blocks else b""
 
 
 @contextmanager

@@ -10,7 +10,7 @@ from dataclasses import astuple
 from itertools import islice
 from typing import Any, Final, NamedTuple
 
-from gluster_sidecar.claims.store.meter import NAME_BYTES
+from gluster_sidecar.claims.store.meter import LINK_BYTES, NAME_BYTES
 from gluster_sidecar.claims.store.tree import UNSURE, Attributes
 
 from .database import Database
@@ -25,6 +25,9 @@ create table if not exists folders (id integer unique, attributes, is_finished);
 create table if not exists names (folder integer, name, id integer, primary key (folder, name)) without rowid;
 create index if not exists names_of on names (id);
 create table if not exists listed (folder integer, name, value, primary key (folder, name)) without rowid;
+create table if not exists shared (id integer primary key, copy unique, names, generation, missing);
+create index if not exists miscounted on shared (id) where missing != 0;
+create table if not exists unshared (copy integer primary key);
 """
 
 
@@ -47,6 +50,16 @@ class Inode(NamedTuple):
     @property
     def is_folder(self) -> bool:
         return self.kind == stat.S_IFDIR
+
+
+class Shared(NamedTuple):
+    """A file of the former snapshot. The copy must never change it."""
+
+    copy: int
+    names: int
+    """It must have so many in each snapshot, because that is the link count which they all show."""
+    generation: int
+    """Of the first snapshot that had it."""
 
 
 class Manifest:
@@ -76,6 +89,40 @@ class Manifest:
     def suspect_all(self) -> None:
         self._db.run("update inodes set is_suspect = kind != ?", stat.S_IFDIR)
 
+    # -- files that are shared with the former snapshot
+
+    def share(self, identity: int, file: Shared) -> None:
+        """Call it before the inode gets a name."""
+        self._db.run("insert into shared values (?, ?, ?, ?, ?)", identity, *file, file.names)
+
+    def is_shared(self, identity: int) -> bool:
+        return bool(self._db.run("select 1 from shared where id = ?", identity))
+
+    def may_share(self, file: Shared) -> bool:
+        """Two files of the source must not become one."""
+        query = "select 1 from shared where copy = ? union all select 1 from unshared where copy = ?"
+        return not self._db.run(query, file.copy, file.copy)
+
+    def never_share(self, inode: Inode) -> None:
+        self._db.run("replace into unshared values (?)", inode.copy)
+
+    def miscounted(self) -> list[Inode]:
+        """Returns those that lack a name or have one too many. Names in the attic do not count."""
+        doubtful = "missing != 0 or names > 1" if next(self.entries(ATTIC), None) else "missing != 0"
+        rows = self._db.run(f"select names, inodes.* from shared join inodes using (id) where {doubtful}")
+        return [
+            Inode._make(inode)
+            for names, *inode in rows
+            if sum(not self.is_below(folder, ATTIC) for folder, _ in self.names_of(inode[0]))
+            not in (0, names)
+        ]
+
+    def savings(self) -> dict[int, int]:
+        """Returns by generation how much of the `usage` they spare."""
+        spared = "sum(size + (names - missing) * ?)"
+        query = f"select generation, {spared} from shared join inodes using (id) group by 1"
+        return dict(self._db.run(query, NAME_BYTES - LINK_BYTES))
+
     # -- names
 
     def lookup(self, folder: int, name: str) -> Inode | None:
@@ -101,10 +148,14 @@ class Manifest:
 
     def add_name(self, folder: int, name: str, identity: int) -> None:
         self._db.run("insert into names values (?, ?, ?)", folder, os.fsencode(name), identity)
+        self._db.run("update shared set missing = missing - 1 where id = ?", identity)
         self.set_finished(folder, False)
 
     def remove_name(self, folder: int, name: str) -> None:
-        self._db.run("delete from names where folder = ? and name = ?", folder, os.fsencode(name))
+        place = (folder, os.fsencode(name))
+        named = "(select id from names where folder = ? and name = ?)"
+        self._db.run(f"update shared set missing = missing + 1 where id = {named}", *place)
+        self._db.run("delete from names where folder = ? and name = ?", *place)
         self.set_finished(folder, False)
 
     def forget(self, folder: int, name: str, inode: Inode) -> None:
@@ -118,8 +169,8 @@ class Manifest:
             name, inode = entry
             self.remove_name(folder, name)
             if not self.names_of(inode.id, 1):
-                self._db.run("delete from inodes where id = ?", inode.id)
-                self._db.run("delete from folders where id = ?", inode.id)
+                for table in ("inodes", "folders", "shared"):
+                    self._db.run(f"delete from {table} where id = ?", inode.id)
                 stack.append((inode.id, self.entries(inode.id)))
 
     # -- the attributes of folders, which are set last

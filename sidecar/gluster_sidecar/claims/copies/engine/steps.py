@@ -7,7 +7,7 @@ import os
 import stat
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor, wait
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -20,6 +20,7 @@ from . import bulk, files, ranges
 from .backlog import Backlog, Task, Work
 from .files import File, Pace
 from .folders import Folders
+from .former import Former, Twin
 from .manifest import ATTIC, Inode, Manifest, key
 from .target import Target
 from .writer import Writer
@@ -41,6 +42,7 @@ class Steps:
     writer: Writer
     pool: Executor
     stamp: Callable[[os.DirEntry[str]], int]
+    former: Former | None = None
     has_changed: bool = False
     """Whether the source differed from the copy."""
     has_deferred: bool = False
@@ -52,11 +54,18 @@ class Steps:
         """Returns False if nothing is due."""
         self.source.trim()
         self.target.folders.trim()
+        if self.former:
+            self.former.folders.trim(MOST_INODES)
         for kind, work in zip(Work, (self._copy_names, self._copy_files, self._read_folders), strict=True):
             if tasks := self.backlog.take(kind, MOST_INODES, MOST_TASKS):
                 work(tasks, pace)
                 return True
-        return False
+        miscounted = [] if self.has_deferred else self.manifest.miscounted()
+        for inode in miscounted:
+            pace(0)
+            self.manifest.never_share(inode)
+            self._unshare(inode)
+        return bool(miscounted)
 
     @contextmanager
     def _deferring(self, tasks: Iterable[Task]) -> Iterator[None]:
@@ -113,11 +122,13 @@ class Steps:
     # -- names
 
     def _copy_names(self, tasks: Sequence[Task], pace: Pace) -> None:
-        reads = [
-            (batch, self.pool.submit(self._read_names, handle, [task.name for task in batch]))
-            for batch in _batches(tasks, bulk.MOST_LOOKUPS)
-            if (handle := self._source_of(batch[0].id, batch)) is not None
-        ]
+        sources, reads = dict[int, int](), []
+        for batch in _batches(tasks, bulk.MOST_LOOKUPS):
+            if (handle := self._source_of(batch[0].id, batch)) is not None:
+                sources[batch[0].id] = handle
+                reads.append(
+                    (batch, self.pool.submit(self._read_names, handle, [task.name for task in batch]))
+                )
         new, inodes = dict[Task, File](), set[int]()
         for batch, read in reads:
             entries = {}
@@ -131,7 +142,9 @@ class Steps:
                     inodes.add(file.found.st_ino)
                 self.target.folders.trim()
         pace(sum(len(block) for file in new.values() for block in file.blocks))
-        self._create(new)
+        if self.former:
+            self._link(self.former, new, sources, pace)
+        self._create(new, sources)
 
     def _read_names(self, folder: int, names: Sequence[str]) -> dict[str, File | None]:
         entries = bulk.read(folder, names) if self.writer.is_fast else {}
@@ -162,7 +175,15 @@ class Steps:
                 return True
             if inode.is_folder:
                 self.backlog.add(Task(Work.NAME, *self.manifest.names_of(inode.id)[0]), is_due=False)
-            self.target.add_name(task.id, task.name, inode)
+            try:
+                self.target.add_name(task.id, task.name, inode)
+            except OSError as error:
+                if error.errno != errno.EMLINK or not self.manifest.is_shared(inode.id):
+                    raise
+                self.manifest.never_share(inode)
+                self._unshare(inode)
+                self.backlog.add(task, is_due=True)
+                return True
         if inode.is_suspect:
             self.manifest.put(inode._replace(stamp=task.value or UNSURE, is_suspect=False))
             self._copy_whole(inode.id)
@@ -170,26 +191,67 @@ class Steps:
             self.has_changed = True  # since another of its names was listed
         return True
 
-    def _create(self, new: dict[Task, File]) -> None:
+    def _create(self, new: dict[Task, File], sources: Mapping[int, int]) -> None:
         writes = []
         for batch in _batches(new, 4 * bulk.MOST_LOOKUPS):
-            folder = self.target.folders.open(batch[0].id)
-            writes.append(
-                (batch, self.pool.submit(self.writer.create, folder, {t.name: new[t] for t in batch}))
-            )
+            folders = (sources[batch[0].id], self.target.folders.open(batch[0].id))
+            wanted = {task.name: new[task] for task in batch}
+            writes.append((batch, self.pool.submit(self.writer.create_beside, *folders, wanted)))
         for task, write in ((task, write) for batch, write in writes for task in batch):
-            source = new[task].found
-            identity, kind = key(source.st_ino), stat.S_IFMT(source.st_mode)
-            size = source.st_size if kind == stat.S_IFREG else 0
-            self.manifest.put(
-                Inode(identity, kind, key(write.result()[task.name]), size, task.value or UNSURE)
-            )
-            self.manifest.add_name(task.id, task.name, identity)
-            self.has_changed = True
-            if kind == stat.S_IFDIR:
-                self.backlog.add(Task(Work.FOLDER, identity, value=1), is_due=True)
+            inode = self._note_new(task, new[task], key(write.result()[task.name]))
+            if inode.is_folder:
+                self.backlog.add(Task(Work.FOLDER, inode.id, value=1), is_due=True)
             elif not new[task].is_complete:
-                self._copy_whole(identity)
+                self._copy_whole(inode.id)
+
+    def _note_new(self, task: Task, file: File, copy: int) -> Inode:
+        kind = stat.S_IFMT(file.found.st_mode)
+        size = file.found.st_size if kind == stat.S_IFREG else 0
+        self.manifest.put(inode := Inode(key(file.found.st_ino), kind, copy, size, task.value or UNSURE))
+        self.manifest.add_name(task.id, task.name, inode.id)
+        self.has_changed = True
+        return inode
+
+    # -- files that are shared with the former snapshot
+
+    def _link(self, former: Former, new: dict[Task, File], sources: Mapping[int, int], pace: Pace) -> None:
+        """Takes those out of `new` that it has linked."""
+        regular = [task for task, file in new.items() if stat.S_ISREG(file.found.st_mode)]
+        folders, searches = dict[int, int](), []
+        for batch in _batches(regular, bulk.MOST_LOOKUPS):
+            if (folder := former.folder(batch[0].id)) is not None:
+                folders[batch[0].id] = folder
+                wanted = {task.name: new[task] for task in batch}
+                searches.append(
+                    (batch, self.pool.submit(former.twins, sources[batch[0].id], folder, wanted, pace))
+                )
+        by_copy = {
+            twin.shared.copy: (task, twin)
+            for batch, search in searches
+            for task in batch
+            if (twin := search.result().get(task.name)) and self.manifest.may_share(twin.shared)
+        }
+        twins, links = dict[Task, Twin](by_copy.values()), []
+        is_batch = bool(twins) and former.links_in_batches and former.snapshot.is_on_one_set()
+        for batch in _batches(twins, bulk.MOST_FILES):
+            place = (
+                folders[batch[0].id],
+                self.target.folders.open(batch[0].id),
+                {task.name: twins[task] for task in batch},
+            )
+            links.append((batch, self.pool.submit(former.link, *place, is_batch=is_batch)))
+        for task in [task for batch, link in links for task in batch if task.name in link.result()]:
+            self.manifest.share(key(new[task].found.st_ino), shared := twins[task].shared)
+            self._note_new(task, new.pop(task), shared.copy)
+
+    def _unshare(self, inode: Inode) -> None:
+        """Removes its names, so that the file is compared or copied anew."""
+        for folder, name in self.manifest.names_of(inode.id):
+            self.target.remove_name(folder, name, inode)
+            self.target.folders.trim()
+            self.backlog.add(Task(Work.NAME, folder, name), is_due=True)
+        self.backlog.remove_range(inode.id, 0, ranges.END)
+        self.has_changed = True
 
     # -- files
 
@@ -199,6 +261,9 @@ class Steps:
 
     def _copy_files(self, tasks: Sequence[Task], pace: Pace) -> None:
         copies = []
+        for task in tasks:  # first, because it closes folders
+            if self.manifest.is_shared(task.id) and (shared := self.manifest.inode(task.id)):
+                self._unshare(shared)
         for task in tasks:
             if (inode := self.manifest.inode(task.id)) is None:
                 self.backlog.remove_range(task.id, 0, ranges.END)
@@ -233,7 +298,9 @@ class Steps:
                 return 0, ranges.END
             wanted, size = self.backlog.ranges(task.id, task.value, MOST_TASKS), file.found.st_size
             with files.opened(name, os.O_WRONLY | os.O_NOFOLLOW, target) as copy:
-                done = ranges.copy(file.handle, copy, wanted, size, pace, MOST_BYTES)
+                done = ranges.copy(
+                    file.handle, copy, wanted, size, pace, MOST_BYTES, asks_bricks=self.writer.is_fast
+                )
                 self.writer.finish(copy, Attributes.of(file.found), file.xattrs)
         return size, done
 

@@ -37,7 +37,8 @@ class Target:
 
     def remove_name(self, folder: int, name: str, inode: Inode) -> None:
         """Keeps what would take long to copy again."""
-        if inode.is_folder or (inode.size > files.BLOCK and len(self._manifest.names_of(inode.id, 2)) == 1):
+        is_large = inode.size > files.BLOCK and not self._manifest.is_shared(inode.id)
+        if inode.is_folder or (is_large and len(self._manifest.names_of(inode.id, 2)) == 1):
             self._rename(inode, (folder, name), (ATTIC, str(inode.id)))
             self._recent.add(inode.id)
         else:

@@ -22,6 +22,7 @@ from .backlog import Backlog, Task, Work
 from .database import Database
 from .files import Pace
 from .folders import Folders
+from .former import Former, Snapshot
 from .journal import Change, Journal, Kind
 from .manifest import Inode, Manifest, key
 from .steps import MOST_INODES, Steps
@@ -31,6 +32,8 @@ from .writer import Writer
 THREADS: Final = 8
 CHECKPOINT: Final = "manifest-1"
 """Other tables need another name. Without its checkpoint, a copy starts over."""
+SHARING_CHECKPOINT: Final = "manifest-2"
+"""Of a copy that may share files. A controller that knows nothing of that would write into them."""
 CHECKPOINT_SECONDS: Final = 30.0
 CHECKPOINT_REST: Final = 20
 """The least time between two checkpoints, as a multiple of the time that saving the last one took."""
@@ -39,14 +42,28 @@ CHECKPOINT_REST: Final = 20
 class TreeCopy:
     """Nobody else changes `target`, or `draft`, which is for its own files. After an error, make another.
 
-    Methods raise OSError, sqlite3.Error, BricksChangedError, or what their `Pace` raises.
+    Methods raise OSError, sqlite3.Error, BricksChangedError, or what their `Pace` raises. The caller keeps
+    the `former` snapshot from being removed meanwhile.
     """
 
-    def __init__(self, source: Path, target: Path, draft: Path, *, is_still: bool = False) -> None:
+    def __init__(
+        self,
+        source: Path,
+        target: Path,
+        draft: Path,
+        *,
+        is_still: bool = False,
+        former: Snapshot | None = None,
+    ) -> None:
         self.source, self.target, self.draft = source, target, draft
         self.after_step: Callable[[], None] = lambda: None
+        self._checkpoint = draft / SHARING_CHECKPOINT
+        if former and (draft / CHECKPOINT).exists():
+            (draft / CHECKPOINT).rename(self._checkpoint)
+        elif not (former or self._checkpoint.exists()):
+            self._checkpoint = draft / CHECKPOINT
         with ExitStack() as stack:
-            self._database = stack.enter_context(closing(Database(draft / CHECKPOINT)))
+            self._database = stack.enter_context(closing(Database(self._checkpoint)))
             self.manifest, self.backlog = Manifest(self._database), Backlog(self._database)
             # Each name of a path costs a request, and the journals are read often.
             writer = Writer(Path(tree.path_of(stack.enter_context(tree.opened(draft, ())))))
@@ -58,9 +75,14 @@ class TreeCopy:
             )
             stack.callback(sources.trim, 0)
             stack.callback(copy.folders.trim, 0)
+            links = None
+            if former and writer.is_fast:
+                folders = Folders(self.manifest, {top: former.files}, is_source=False)
+                stack.callback(folders.trim, 0)
+                links = Former(former, folders, links_in_batches=writer.has_all_bricks)
             pool = stack.enter_context(ThreadPoolExecutor(THREADS, "copy"))
             stamp = _same_stamp if is_still else tree.stamp
-            self._steps = Steps(self.manifest, self.backlog, sources, copy, writer, pool, stamp)
+            self._steps = Steps(self.manifest, self.backlog, sources, copy, writer, pool, stamp, links)
             self._journal = Journal(writer.bricks, self.manifest.noted("positions") or {})
             self.close = stack.pop_all().close
         self.has_journal = writer.is_fast
@@ -133,7 +155,7 @@ class TreeCopy:
         self._steps.writer.sync()
         began = time.monotonic()
         self.manifest.note("positions", self._journal.positions if self.has_journal else {})
-        self._database.save(self.draft / CHECKPOINT)
+        self._database.save(self._checkpoint)
         rest = max(CHECKPOINT_SECONDS, CHECKPOINT_REST * (time.monotonic() - began))
         self._checkpoint_due = time.monotonic() + rest
 

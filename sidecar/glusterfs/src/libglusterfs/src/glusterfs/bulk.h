@@ -10,9 +10,9 @@
 #ifndef _BULK_H
 #define _BULK_H
 
-/* What the copier of claims needs: a journal of changes, and many small files
- * in one request. Numbers are big-endian. journal.py and bulk.py in
- * gluster_sidecar/claims/copy_engine have the other side. */
+/* What the copier of claims needs: a journal of changes, many small files in
+ * one request, and contents that stay on the bricks. Numbers are big-endian.
+ * gluster_sidecar/claims/copies/engine has the other side. */
 
 #include <endian.h>
 #include <limits.h>
@@ -52,7 +52,36 @@ typedef struct __attribute__((packed)) {
     uint8_t name_length;
 } gf_journal_record_t;
 
+/* -- contents */
+
+/* With a gf_bulk_range_t, in the xdata of a write without bytes: copy that many
+ * from the source, at the write's offset in both files. Without an outcome in
+ * the reply, the range is undefined on each copy until it is written again. */
+#define GF_BULK_COPY "glusterfs.bulk-copy"
+/* The same in a read: tell the digest of that many bytes. */
+#define GF_BULK_DIGEST "glusterfs.bulk-digest"
+#define GF_BULK_OUTCOME "glusterfs.bulk-outcome"
+#define GF_BULK_MOST_RANGE (1LL << 30)
+
+typedef struct __attribute__((packed)) {
+    unsigned char source[16];
+    uint64_t length;
+} gf_bulk_range_t;
+
+typedef struct __attribute__((packed)) {
+    uint64_t digest; /* after a copy, 0 unless the source has a mark of AFR */
+    uint64_t bytes_read;
+} gf_bulk_outcome_t;
+
 /* -- files */
+
+/* An attribute of a file that several snapshots share: "NAMES GENERATION". It
+ * has so many names in each of them, and the first had that generation. Its
+ * times stay as they are, and ia_rdev has NAMES, which mounts show as its link
+ * count. In a batch, a record that begins with it adds a name to that GFID. */
+#define GF_BULK_SHARED "trusted.glusterfs.shared"
+#define GF_BULK_SHOWN_LINKS(attr) \
+    (IA_ISREG((attr)->ia_type) ? (attr)->ia_rdev : 0)
 
 /* In the xdata of a folder's setxattr, where no application can put it: create
  * the files in GF_BULK_CREATE, or without that key, sync the brick's disk. */

@@ -76,17 +76,35 @@ fuse_bulk_append(fuse_bulk_t *call, const void *bytes, size_t length)
     call->length += length;
 }
 
+static void
+fuse_bulk_append_pair(fuse_bulk_t *call, char *key, char *value, size_t size)
+{
+    uint32_t length = htobe32(size);
+
+    fuse_bulk_append(call, key, strlen(key) + 1);
+    fuse_bulk_append(call, &length, sizeof(length));
+    fuse_bulk_append(call, value, size);
+}
+
 static int
 fuse_bulk_append_xattr(dict_t *xdata, char *key, data_t *value, void *call)
 {
-    uint32_t length = htobe32(value->len);
-
-    if (gf_bulk_keeps_xattr(key)) {
-        fuse_bulk_append(call, key, strlen(key) + 1);
-        fuse_bulk_append(call, &length, sizeof(length));
-        fuse_bulk_append(call, value->data, value->len);
-    }
+    if (gf_bulk_keeps_xattr(key))
+        fuse_bulk_append_pair(call, key, value->data, value->len);
     return 0;
+}
+
+static void
+fuse_bulk_append_sharing(fuse_bulk_t *call, fuse_lookup_t *lookup)
+{
+    data_t *mark = dict_get_sizen(lookup->xdata, GF_BULK_SHARED);
+    char names[16];
+
+    if (mark)
+        fuse_bulk_append_pair(call, GF_BULK_SHARED, mark->data, mark->len);
+    else
+        fuse_bulk_append_pair(call, GF_BULK_SHARED, names,
+                              sprintf(names, "%u", lookup->attr.ia_nlink));
 }
 
 static void
@@ -111,6 +129,8 @@ fuse_bulk_append_file(fuse_bulk_t *call, fuse_lookup_t *lookup)
     fuse_bulk_append(call, lookup->loc.name, name_length);
     if (IA_ISREG(attr->ia_type)) {
         dict_foreach(lookup->xdata, fuse_bulk_append_xattr, call);
+        if (call->tells_sharing)
+            fuse_bulk_append_sharing(call, lookup);
         file.xattrs_length = htobe32(call->length - start -
                                      gf_bulk_length(&file));
         contents = dict_get_sizen(lookup->xdata, GF_CONTENT_KEY);
@@ -149,6 +169,13 @@ fuse_bulk_read(fuse_bulk_t *call)
         loc_wipe(&lookup->loc);
     }
     return 0;
+}
+
+int
+fuse_bulk_inspect(fuse_bulk_t *call)
+{
+    call->tells_sharing = _gf_true;
+    return fuse_bulk_read(call);
 }
 
 int
@@ -252,6 +279,16 @@ fuse_bulk_set_of(fuse_bulk_t *call, const char *name)
     if (reply)
         dict_unref(reply);
     return set;
+}
+
+int
+fuse_bulk_place(fuse_bulk_t *call)
+{
+    xlator_t *set = fuse_bulk_set_of(call, call->arguments);
+
+    if (set)
+        fuse_bulk_append(call, set->name, strlen(set->name));
+    return 0;
 }
 
 /* After a failure, any of the files may exist. */

@@ -17,7 +17,15 @@
  *   get count/BRICK/POSITION     see bulk.h; only for a claim that is removed
  *   get remove/BRICK             the same
  *   get read/NAME/NAME...        a gf_bulk_file_t for each that is known
- *   set create/                  creates such files */
+ *   get inspect/NAME/NAME...     the same with GF_BULK_SHARED, or its NAMES
+ *   set create/                  creates such files
+ *   get place/NAME               the set on which such a file would be created
+ *
+ * The controller has these for a regular file, too:
+ *
+ *   get digest/START/LENGTH      a gf_bulk_outcome_t
+ *   get copy/GFID/START/LENGTH   the same, once it has that file's bytes there
+ *   set share/                   GF_BULK_SHARED */
 
 #include "fuse-bulk.h"
 
@@ -173,6 +181,7 @@ static const struct {
     const char *name;
     uint32_t opcode;
     int (*run)(fuse_bulk_t *call);
+    gf_boolean_t is_for_files;
 } commands[] = {
     {"bricks", FUSE_GETXATTR, fuse_bulk_bricks},
     {"room", FUSE_GETXATTR, fuse_bulk_room},
@@ -181,7 +190,12 @@ static const struct {
     {"count", FUSE_GETXATTR, fuse_bulk_count},
     {"remove", FUSE_GETXATTR, fuse_bulk_remove},
     {"read", FUSE_GETXATTR, fuse_bulk_read},
+    {"inspect", FUSE_GETXATTR, fuse_bulk_inspect},
     {"create", FUSE_SETXATTR, fuse_bulk_create},
+    {"place", FUSE_GETXATTR, fuse_bulk_place},
+    {"digest", FUSE_GETXATTR, fuse_bulk_digest, _gf_true},
+    {"copy", FUSE_GETXATTR, fuse_bulk_copy, _gf_true},
+    {"share", FUSE_SETXATTR, fuse_bulk_share, _gf_true},
 };
 
 static int
@@ -204,7 +218,9 @@ fuse_bulk_run(void *data)
     command = strsep(&call->arguments, "/");
     for (int i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
         if (call->arguments && !strcmp(commands[i].name, command) &&
-            commands[i].opcode == state->finh->opcode)
+            commands[i].opcode == state->finh->opcode &&
+            state->loc.inode->ia_type ==
+                (commands[i].is_for_files ? IA_IFREG : IA_IFDIR))
             return commands[i].run(call);
     }
     return -EOPNOTSUPP;
@@ -235,9 +251,10 @@ fuse_bulk_is_allowed(fuse_state_t *state)
     fuse_private_t *priv = state->this->private;
     fuse_member_t *member = fuse_member(state->this, state->loc.inode);
 
-    return !state->finh->uid && IA_ISDIR(state->loc.inode->ia_type) &&
+    return !state->finh->uid &&
            (priv->claims == FUSE_CLAIMS_MANAGED ||
-            (member && !strcmp(fuse_claim_name(member), SCRATCH_CLAIM)));
+            (member && IA_ISDIR(state->loc.inode->ia_type) &&
+             !strcmp(fuse_claim_name(member), SCRATCH_CLAIM)));
 }
 
 /* Returns true if it answers this GETXATTR or SETXATTR. */

@@ -19,6 +19,7 @@ typedef struct {
     call_frame_t *frame;
     xlator_t *dht;
     char *arguments;
+    gf_boolean_t tells_sharing;
     size_t length; /* of the reply */
     char reply[GF_BULK_BYTES];
 } fuse_bulk_t;
@@ -31,9 +32,21 @@ fuse_bulk_serves(fuse_state_t *state);
 int
 fuse_bulk_read(fuse_bulk_t *call);
 int
+fuse_bulk_inspect(fuse_bulk_t *call);
+int
 fuse_bulk_create(fuse_bulk_t *call);
 int
+fuse_bulk_place(fuse_bulk_t *call);
+int
 fuse_bulk_find(fuse_bulk_t *call, const char *name);
+
+/* fuse-bulk-contents.c. The same holds. */
+int
+fuse_bulk_digest(fuse_bulk_t *call);
+int
+fuse_bulk_copy(fuse_bulk_t *call);
+int
+fuse_bulk_share(fuse_bulk_t *call);
 
 /* fuse-bridge.c */
 void

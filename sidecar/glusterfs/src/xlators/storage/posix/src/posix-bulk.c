@@ -7,14 +7,15 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Creates many small files with their contents and attributes: see bulk.h.
- * Nothing is synced. The copier discards them if the brick restarts
- * too early. */
+/* Creates many small files with their contents and attributes, or links those
+ * of another snapshot: see bulk.h. Nothing is synced. The copier discards them
+ * if the brick restarts too early. */
 
 #include <glusterfs/bulk.h>
 #include <glusterfs/syscall.h>
 
 #include "posix-move.h"
+#include "posix-gfid-path.h"
 #include "posix-handle.h"
 #include "posix-metadata-disk.h"
 
@@ -106,6 +107,61 @@ posix_bulk_create(xlator_t *this, int folder, uuid_t pargfid,
     return ret;
 }
 
+/* Returns the value of GF_BULK_SHARED in the record of a link, or NULL. */
+static char *
+posix_bulk_mark(gf_bulk_file_t *file, size_t *length)
+{
+    const size_t head = sizeof(GF_BULK_SHARED) + sizeof(uint32_t);
+    char *xattrs = (char *)(file + 1) + be32toh(file->name_length);
+
+    if (be32toh(file->xattrs_length) < head ||
+        memcmp(xattrs, GF_BULK_SHARED, sizeof(GF_BULK_SHARED)))
+        return NULL;
+    *length = be32toh(file->xattrs_length) - head;
+    return xattrs + head;
+}
+
+/* The sticky bit marks a link file, and both ends of a move. */
+static int
+posix_bulk_link(xlator_t *this, int folder, uuid_t pargfid,
+                gf_bulk_file_t *file, char *mark, size_t length)
+{
+    struct posix_private *priv = this->private;
+    char *name = (char *)(file + 1);
+    char handle[POSIX_GFID_HASH2_LEN + 32];
+    struct stat seen;
+
+    snprintf(handle, sizeof(handle), "/proc/self/fd/%d/%02x/%s",
+             priv->arrdfd[file->gfid[0]], file->gfid[1], uuid_utoa(file->gfid));
+    errno = ESTALE;
+    if (sys_lstat(handle, &seen) || !S_ISREG(seen.st_mode) ||
+        seen.st_mode & S_ISVTX || seen.st_nlink < 2)
+        return -1;
+    errno = EMLINK;
+    if (priv->max_hardlinks && seen.st_nlink > priv->max_hardlinks)
+        return -1;
+    if ((sys_lsetxattr(handle, GF_BULK_SHARED, mark, length, XATTR_CREATE) &&
+         errno != EEXIST) ||
+        linkat(AT_FDCWD, handle, folder, name, 0))
+        return -1;
+    return seen.st_nlink > MAX_GFID2PATH_LINK_SUP
+               ? 0
+               : posix_set_gfid2path_xattr(this, handle, pargfid, name,
+                                           _gf_false);
+}
+
+/* Call it with the attributes from the disk. It takes `path` or `fd`. */
+void
+posix_add_shown_links(struct iatt *attr, const char *path, int fd)
+{
+    char mark[32] = "";
+
+    if (IA_ISREG(attr->ia_type) && attr->ia_nlink > 1 &&
+        (path ? sys_lgetxattr(path, GF_BULK_SHARED, mark, sizeof(mark) - 1)
+              : sys_fgetxattr(fd, GF_BULK_SHARED, mark, sizeof(mark) - 1)) > 0)
+        attr->ia_rdev = strtoul(mark, NULL, 10);
+}
+
 static gf_boolean_t
 posix_is_arbiter(xlator_t *above)
 {
@@ -123,6 +179,8 @@ posix_bulk_set(xlator_t *this, const char *path, uuid_t gfid, dict_t *request)
     int folder = posix_open_folder(path, gfid);
     char *at = batch ? batch->data : NULL;
     gf_bulk_file_t *file = NULL;
+    char *mark = NULL;
+    size_t length = 0;
     int error = 0;
 
     if (folder < 0)
@@ -136,9 +194,11 @@ posix_bulk_set(xlator_t *this, const char *path, uuid_t gfid, dict_t *request)
     while (batch && !error && at < batch->data + batch->len) {
         if (!(file = gf_bulk_next(&at, batch->data + batch->len)))
             error = EINVAL;
-        else if (posix_bulk_create(
-                     this, folder, gfid, file,
-                     has_contents * be32toh(file->contents_length)))
+        else if ((mark = posix_bulk_mark(file, &length))
+                     ? posix_bulk_link(this, folder, gfid, file, mark, length)
+                     : posix_bulk_create(
+                           this, folder, gfid, file,
+                           has_contents * be32toh(file->contents_length)))
             error = errno ?: EIO;
     }
     sys_close(folder);

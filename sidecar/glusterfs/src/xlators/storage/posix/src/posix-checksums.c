@@ -10,10 +10,11 @@
 /* Verifies reads by the checksums that the daemon makes of resting blocks.
  * storage_node/daemon/checksums/store.py describes their format.
  *
- * The brick makes none. It drops those of a range before it changes that
- * range, and holds the file's flock() until the change is done. The daemon
- * writes checksums under the same lock, and a read that fails is repeated under
- * it. So a write never looks like damage. */
+ * The brick makes none, but a block that it clones keeps its own. It drops
+ * those of a range before it changes that range, and holds the file's flock()
+ * until the change is done. The daemon writes checksums under the same lock,
+ * and a read that fails is repeated under it. So a write never looks like
+ * damage. */
 
 #include <sys/file.h>
 
@@ -29,7 +30,7 @@
 #define FOLDER "checksums"
 #define SUSPECTS FOLDER "/suspects"
 #define NAME_BYTES 64
-#define BLOCK (16 << 10)
+#define BLOCK POSIX_CHECKSUM_BLOCK
 #define SMALL (128 << 10)
 #define AT_ONCE 256
 
@@ -51,10 +52,7 @@ typedef struct {
     uint32_t check;
 } seal_t;
 
-typedef struct {
-    uint64_t digest;
-    uint64_t complement;
-} entry_t;
+typedef posix_checksum_t entry_t;
 
 static const entry_t no_entries[AT_ONCE];
 
@@ -146,10 +144,9 @@ posix_may_have_filled_holes(struct stat *file, seal_t *seal)
                    file->st_ctim.tv_nsec;
 }
 
-/* Returns a descriptor that holds the lock of a regular file, or -1. The handle
- * of a deleted file that is open lies elsewhere, and a heal can bring it back.
- */
-static int
+/* The handle of a deleted file that is open lies elsewhere, and a heal can
+ * bring it back. */
+int
 posix_lock_file(xlator_t *this, uuid_t gfid, struct stat *file)
 {
     struct posix_private *priv = this->private;
@@ -335,6 +332,88 @@ posix_verified_pread(xlator_t *this, int fd, void *out, size_t size,
         posix_suspect(this, &seal);
     posix_unlock_file(lock);
     return length;
+}
+
+gf_boolean_t
+posix_get_checksums(xlator_t *this, int fd, off_t start, int count,
+                    posix_checksum_t *sums)
+{
+    struct posix_private *priv = this->private;
+    gf_boolean_t has_all = _gf_true;
+    char suspect[NAME_BYTES];
+    struct stat file;
+    struct stat seen;
+    int entries = -1;
+    seal_t seal;
+
+    memset(sums, 0, count * sizeof(*sums));
+    if (!posix_load_seal(this, fd, &file, &seal))
+        return _gf_true;
+    snprintf(suspect, sizeof(suspect), SUSPECTS "/%s", uuid_utoa(seal.gfid));
+    if (posix_sealed_block(&seal) == SMALL ||
+        !posix_has_sealed_size(&file, &seal) ||
+        !sys_fstatat(priv->dirfd, suspect, &seen, 0) ||
+        (entries = posix_open_entries(this, &seal, O_RDONLY)) < 0)
+        return _gf_false;
+    if (sys_pread(entries, sums, count * sizeof(*sums),
+                  start / BLOCK * sizeof(*sums)) < 0)
+        has_all = _gf_false;
+    sys_close(entries);
+
+    for (off_t at = start; count--; at += BLOCK, sums++) {
+        if (posix_is_checksum(sums) &&
+            at + BLOCK <= min(posix_sealed_size(&seal), file.st_size))
+            continue;
+        has_all &= !posix_is_checksum(sums) && !seal.disk_ctime;
+        *sums = (entry_t){0};
+    }
+    return has_all;
+}
+
+/* A new seal is partial, and the daemon completes it. */
+int
+posix_put_checksums(xlator_t *this, int fd, uuid_t gfid, off_t start, int count,
+                    posix_checksum_t *sums)
+{
+    struct posix_private *priv = this->private;
+    ssize_t length = count * sizeof(*sums);
+    char folder[NAME_BYTES];
+    gf_boolean_t is_new = _gf_false;
+    struct stat file;
+    seal_t seal;
+    int entries = -1;
+    int table = -1;
+    int ret = -1;
+
+    if (!mem_0filled((char *)sums, length))
+        return 0;
+    if (sys_fstat(fd, &file) ||
+        (table = posix_open_inside(this, FOLDER "/seals", O_RDWR)) < 0)
+        return -1;
+    if (!posix_read_seal(table, &file, &seal) ||
+        !posix_is_trusted(table, fd, &seal)) {
+        is_new = _gf_true;
+        seal = (seal_t){.size = htobe64(file.st_size)};
+        gf_uuid_copy(seal.gfid, gfid);
+        sys_pread(table, &seal.epoch, sizeof(seal.epoch), 0);
+        seal.check = posix_seal_check(&seal);
+        snprintf(folder, sizeof(folder), FOLDER "/%02x", gfid[0]);
+        sys_mkdirat(priv->dirfd, folder, 0700);
+    }
+    if (posix_sealed_block(&seal) == BLOCK &&
+        start + count * BLOCK <= posix_sealed_size(&seal))
+        entries = posix_open_entries(
+            this, &seal, O_WRONLY | O_CREAT | (is_new ? O_TRUNC : 0));
+    if (entries >= 0 &&
+        sys_pwrite(entries, sums, length, start / BLOCK * sizeof(*sums)) ==
+            length &&
+        (!is_new || sys_pwrite(table, &seal, sizeof(seal),
+                               file.st_ino * sizeof(seal)) == sizeof(seal)))
+        ret = 0;
+    if (entries >= 0)
+        sys_close(entries);
+    sys_close(table);
+    return ret;
 }
 
 /* A block loses its checksum even if a change covers only a part of it. The

@@ -12,6 +12,33 @@
 
 #include <glusterfs/xlator.h>
 
+#define POSIX_CHECKSUM_BLOCK (16 << 10)
+
+/* Of one block of a large file, and big-endian. */
+typedef struct {
+    uint64_t digest;
+    uint64_t complement;
+} posix_checksum_t;
+
+static inline gf_boolean_t
+posix_is_checksum(const posix_checksum_t *sum)
+{
+    return sum->digest == ~sum->complement;
+}
+
+/* Gives the checksums of whole blocks, and zeros for the others. Returns false
+ * if a read of these blocks would verify more than that, or if the file is
+ * known to be damaged. */
+gf_boolean_t
+posix_get_checksums(xlator_t *this, int fd, off_t start, int count,
+                    posix_checksum_t *sums);
+
+/* For blocks that have just got their bytes, under the lock of posix_unseal().
+ * Returns 0 or -1. */
+int
+posix_put_checksums(xlator_t *this, int fd, uuid_t gfid, off_t start, int count,
+                    posix_checksum_t *sums);
+
 /* As pread(), but fails with EIO rather than return damaged bytes. */
 ssize_t
 posix_verified_pread(xlator_t *this, int fd, void *out, size_t size,
@@ -28,6 +55,10 @@ posix_verified_pread(xlator_t *this, int fd, void *out, size_t size,
 int
 posix_unseal(call_frame_t *frame, xlator_t *this, uuid_t gfid, off_t start,
              off_t length, int *lock);
+
+/* Returns a descriptor that holds the lock of a regular file, or -1. */
+int
+posix_lock_file(xlator_t *this, uuid_t gfid, struct stat *file);
 
 /* Keeps errno. */
 void

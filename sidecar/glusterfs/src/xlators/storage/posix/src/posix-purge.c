@@ -81,6 +81,18 @@ posix_purge_owns_handle(posix_purge_t *purge, uuid_t parent, const char *name,
            !memcmp(link, here, length);
 }
 
+static gf_boolean_t
+posix_purge_is_nameless(posix_purge_t *purge, uuid_t gfid)
+{
+    int handles = ((struct posix_private *)purge->this->private)->arrdfd[*gfid];
+    char handle[POSIX_GFID_HASH2_LEN];
+    struct stat file;
+
+    snprintf(handle, sizeof(handle), "%02x/%s", gfid[1], uuid_utoa(gfid));
+    return !sys_fstatat(handles, handle, &file, AT_SYMLINK_NOFOLLOW) &&
+           file.st_nlink == 1;
+}
+
 /* This and the next functions return 0 or an errno. A file loses its handle
  * first, or a crash would leave its blocks where no removal finds them. */
 static int __attribute__((noinline))
@@ -106,7 +118,13 @@ posix_purge_remove(posix_purge_t *purge, int folder, uuid_t parent,
         posix_remove_gfid2path_xattr(purge->this, path, parent, name);
     else if (owns_handle && posix_handle_unset_gfid(purge->this, gfid))
         return errno;
-    return unlinkat(folder, name, 0) ? errno : 0;
+    if (unlinkat(folder, name, 0))
+        return errno;
+    /* Another snapshot may have lost its name of the file meanwhile. */
+    if (owns_handle && attr->st_nlink > 2 &&
+        posix_purge_is_nameless(purge, gfid))
+        posix_handle_unset_gfid(purge->this, gfid);
+    return 0;
 }
 
 static int

@@ -40,7 +40,7 @@ posix_next_version(void)
 static uint64_t
 posix_client_of(call_frame_t *frame)
 {
-    client_t *client = frame->root->client;
+    client_t *client = frame ? frame->root->client : NULL;
     uint64_t hash = 14695981039346656037ULL; /* FNV-1a */
     const char *next = NULL;
 
@@ -80,7 +80,8 @@ posix_note_creator(call_frame_t *frame, xlator_t *this, inode_t *inode)
     UNLOCK(&inode->lock);
 }
 
-/* Call it after the change, and before the reply. */
+/* Call it after the change, and before the reply. Without a frame, the change
+ * is nobody's own. */
 void
 posix_contents_changed(call_frame_t *frame, xlator_t *this, inode_t *inode)
 {
