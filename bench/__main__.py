@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from bench import backup, checksums, commands, encryption, fio, moves, neighbours, refill
+from bench import backup, checksums, commands, encryption, fio, moves, neighbours, refill, snapshots
 from bench.comparison import applications, peers, requests, round_trips, sets
 from bench.comparison.turns import Choice
 from bench.pool import ROOT, Pool
@@ -36,6 +36,7 @@ def sealed(say: Say) -> None:
 
 ADJUSTABLE: Final[dict[str, Callable[[Say, Choice], None]]] = {
     "rounds": requests.report,
+    "snapshots": snapshots.report,
 }
 FIXED: Final[dict[str, Callable[[Say], None]]] = {
     "peers": peers.report,
@@ -65,7 +66,8 @@ def parser() -> argparse.ArgumentParser:
     add = made.add_argument_group(f"for {', '.join(ADJUSTABLE)}").add_argument
     add("--only", nargs="+", default=(), metavar="WORD", help="a word of each row to measure, or `programs`")
     add("--systems", nargs="+", default=(), metavar="NAME", help="the columns to measure")
-    add("--files", type=int, default=0, help="the size of the programs' tree")
+    add("--files", type=int, default=0, help="the size of the programs' tree, or of the snapshots'")
+    add("--mebibytes", type=int, default=0, help="the size of the snapshots' large files together")
     add("--repeats", type=int, default=0, help="how often to measure each row")
     add("--sets", type=int, default=0, choices=range(1, 5), help="the most replica sets")
     return made

@@ -49,6 +49,7 @@ class Choice:
     files: int = 0
     repeats: int = 0
     sets: int = 0
+    mebibytes: int = 0
 
     def size(self, usual: Size) -> Size:
         files, tree_files = self.files or usual.files, self.files or usual.tree_files

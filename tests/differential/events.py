@@ -188,7 +188,7 @@ class Maintenance:
             self._end(event, "hand-overs")
 
     def take_snapshots(self, record, event):
-        for _ in range(2):
+        for _ in range(int(os.environ.get("DIFFERENTIAL_SNAPSHOTS", 2))):
             event.await_steps()
             event.say("a snapshot starts")
             first = len(event.both.states) - 1

@@ -2,6 +2,7 @@
 
 DIFFERENTIAL_SEED=N takes other sequences. DIFFERENTIAL_MINUTES=N goes on with the next seeds for that long.
 DIFFERENTIAL_EVENTS=resize,crash takes only these kinds of events.
+DIFFERENTIAL_SNAPSHOTS=N takes so many beside a sequence. They share files, and are compared at its end.
 """
 
 import errno
