@@ -1,17 +1,24 @@
 """Requests that follow each other go to a brick as one, and nobody loses anything by that."""
 
+import fcntl
 import os
+import signal
+import stat
+import struct
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
 
-from tests.integration.default_stack import default_stack
+from tests.integration.default_stack import WITNESS, default_stack
 from tests.tries import new_names
 from tests.waiting import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 FILES = 100
+UNPACKED = (0o644, 30, 40, 4)
+SET_FLAGS, GET_FLAGS, IMMUTABLE = 0x40086602, 0x80086601, 0x10
 BY_THE_CLOCK = ("lookup", "getxattr", "inodelk", "xattrop")
 """The requests for a PVC's meter, of which a slow machine sends more for each file."""
 
@@ -47,3 +54,80 @@ def test_new_files_are_unmarked_and_closed_together(rig, pvc):
     wait_for("no descriptor", lambda: not open_on_bricks(rig) & {*names})
     for name in names:  # it would wait for a lock that has stayed
         (pvc.b / name).write_text("more")
+
+
+def unpack(path, parts=(b"te", b"xt")):
+    """Makes the calls of tar, and returns the open descriptor."""
+    file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    for part in parts:
+        os.write(file, part)
+    os.utime(file, (1000, 2000))
+    os.fchown(file, 30, 40)
+    os.fchmod(file, 0o644)
+    return file
+
+
+def state(path):
+    status = path.stat()
+    return stat.S_IMODE(status.st_mode), status.st_uid, status.st_gid, status.st_size
+
+
+def test_a_new_file_takes_one_request_at_its_close(rig, pvc):
+    names = new_names(FILES)
+    assert rounds(rig.a, lambda name: os.close(unpack(pvc.a / name)), names) < 2.6
+    for name in names:
+        assert {state(copy) for copy in pvc.copies(name).values()} == {UNPACKED}
+        assert state(pvc.on(WITNESS) / name) == (*UNPACKED[:3], 0)
+    for name in names[:10]:
+        assert ((pvc.b / name).stat().st_mtime, (pvc.b / name).read_text()) == (2000, "text")
+
+
+@pytest.mark.parametrize("call", [os.close, os.fsync])
+def test_the_copies_have_a_new_file_when_the_call_returns(rig, pvc, call):
+    client = rig.a.pid()
+    for name in new_names(5):
+        call(file := unpack(pvc.a / name))
+        os.kill(client, signal.SIGSTOP)
+        try:
+            assert {(*state(copy), copy.read_text()) for copy in pvc.copies(name).values()} == {
+                (*UNPACKED, "text")
+            }
+        finally:
+            os.kill(client, signal.SIGCONT)
+        if call is os.fsync:
+            os.close(file)
+
+
+def test_the_creator_sees_its_deferred_writes_and_others_soon_do(pvc):
+    with open(pvc.a / "f", "xb+", buffering=0) as file:
+        file.write(b"te")
+        os.utime(file.fileno(), (1000, 2000))
+        file.write(b"xt")
+        seen = os.fstat(file.fileno())
+        assert seen.st_size == 4
+        assert seen.st_mtime > 2000
+        wait_for("the contents", lambda: {copy.read_text() for copy in pvc.copies("f").values()} == {"text"})
+    assert (pvc.b / "f").read_text() == "text"
+    assert (pvc.b / "f").stat().st_mtime_ns == seen.st_mtime_ns
+
+
+@contextmanager
+def immutable(paths):
+    with ExitStack() as stack:
+        for path in paths:
+            file = stack.enter_context(path.open("rb"))
+            flags = fcntl.ioctl(file, GET_FLAGS, bytes(4))
+            fcntl.ioctl(file, SET_FLAGS, struct.pack("I", struct.unpack("I", flags)[0] | IMMUTABLE))
+            stack.callback(fcntl.ioctl, file, SET_FLAGS, flags)
+        yield
+
+
+def test_a_close_reports_deferred_writes_that_the_disks_refuse(pvc):
+    """The copies become immutable, which fails a write through an open descriptor too."""
+    for name in new_names(3):
+        file = os.open(pvc.a / name, os.O_WRONLY | os.O_CREAT)
+        with immutable(pvc.copies(name).values()):
+            os.write(file, b"text")
+            with pytest.raises(OSError, match=r"not permitted|not connected|Input/output"):
+                os.close(file)
+        (pvc.a / name).unlink()

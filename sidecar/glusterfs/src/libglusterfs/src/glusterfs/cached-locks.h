@@ -33,8 +33,8 @@
  * has had the lock ever since, so the file has not moved. */
 #define GF_LOCK_NEW "glusterfs.lock-new"
 
-/* In the reply to a setattr, within a client: a flush of this fd_t will send
- * it. */
+/* In the reply to a setattr or a write, within a client: a flush of this fd_t
+ * will send it. */
 #define GF_DEFERRED "glusterfs.deferred"
 
 static inline void

@@ -104,4 +104,44 @@ gf_chain_end(xlator_t *client)
         xlator_notify(client, GF_EVENT_CHAIN_END, NULL);
 }
 
+/* A *follower* is the call that will come directly after a write. Its caller
+ * puts one gf_follower_t under this key into the xdata of both. AFR then chains
+ * the call to the write, and later answers it without a request. If any copy
+ * lacks either step, the call is sent as usual. */
+#define GF_FOLLOWER "glusterfs.follower"
+#define GF_FOLLOWER_COPIES 3
+
+typedef struct {
+    glusterfs_fop_t op;    /* GF_FOP_FSETATTR or GF_FOP_FSYNC */
+    int32_t flags;         /* which attributes, or whether to sync only data */
+    struct iatt attr;      /* to set */
+    struct timespec stamp; /* for the ctime */
+
+    /* AFR's notes. */
+    xlator_t *done_by; /* the replica set whose copies have all done it */
+    unsigned int event_generation;
+    uint64_t began;
+    struct iatt after[GF_FOLLOWER_COPIES];
+} gf_follower_t;
+
+/* Returns new xdata with a copy of it, or NULL. */
+static inline dict_t *
+gf_follower_xdata(gf_follower_t *follower)
+{
+    void *copy = gf_memdup(follower, sizeof(*follower));
+    dict_t *xdata = copy ? dict_new() : NULL;
+
+    if (xdata && !dict_set_bin(xdata, GF_FOLLOWER, copy, sizeof(*follower)))
+        return xdata;
+    if (xdata)
+        dict_unref(xdata);
+    GF_FREE(copy);
+    return NULL;
+}
+
+/* In a write that ends before this offset: write-behind has acknowledged it,
+ * so AFR may answer with GF_DEFERRED. */
+#define GF_WRITTEN_BEHIND "glusterfs.written-behind"
+#define GF_MOST_DEFERRED (128 * 1024)
+
 #endif /* _CHAINS_H */

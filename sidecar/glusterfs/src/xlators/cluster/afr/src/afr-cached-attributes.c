@@ -68,8 +68,8 @@ static gf_boolean_t
 __afr_attr_is_known(afr_cached_lock_t *cached)
 {
     return __afr_cached_holds(cached) && cached->has_attr &&
-           !cached->is_attr_unsure && !cached->has_new_names &&
-           !__afr_running_change(cached) &&
+           !cached->is_sending && !cached->is_attr_unsure &&
+           !cached->has_new_names && !__afr_running_change(cached) &&
            gf_now_ns() < cached->ctx->cached.used + AFR_FILE_IDLE;
 }
 
@@ -137,21 +137,53 @@ afr_attr_only_widens(struct iatt *before, struct iatt *after)
                            before->ia_gid == after->ia_gid));
 }
 
+gf_boolean_t
+__afr_attr_may_defer(afr_cached_lock_t *cached)
+{
+    afr_private_t *priv = cached->owner->this->private;
+
+    return __afr_attr_is_known(cached) && !cached->was_awaited &&
+           !priv->cached.waiting_listings &&
+           !(cached->fd->flags & (O_SYNC | O_DSYNC));
+}
+
+/* Prepares the answer to a change that is deferred. Returns false, and changes
+ * nothing, if its stamp is not the latest or memory is short. */
+gf_boolean_t
+__afr_attr_answer_deferred(afr_cached_lock_t *cached, call_frame_t *frame,
+                           struct iatt *after)
+{
+    afr_local_t *local = frame->local;
+    dict_t *xdata = NULL;
+
+    after->ia_ctime = frame->root->ctime.tv_sec;
+    after->ia_ctime_nsec = frame->root->ctime.tv_nsec;
+    if (!afr_has_changed_later(after, &cached->attr) || !(xdata = dict_new()))
+        return _gf_false;
+    if (dict_set_static_ptr(xdata, GF_DEFERRED, cached->fd) ||
+        !(cached->deferred = cached->deferred ?: copy_frame(frame))) {
+        dict_unref(xdata);
+        return _gf_false;
+    }
+    if (local->xdata_rsp)
+        dict_unref(local->xdata_rsp);
+    local->xdata_rsp = xdata;
+    local->fd = local->fd ?: fd_ref(cached->fd);
+    local->cont.inode_wfop.prebuf = cached->attr;
+    local->cont.inode_wfop.postbuf = cached->attr = *after;
+    return _gf_true;
+}
+
 /* Only for the file's creator, whose close will report an error. */
 static gf_boolean_t
 __afr_attr_may_wait(afr_cached_lock_t *cached, call_frame_t *frame,
                     int32_t valid)
 {
-    afr_private_t *priv = frame->this->private;
     afr_local_t *local = frame->local;
     call_stack_t *caller = frame->root;
 
     return valid && !(valid & ~DEFERRABLE) && !local->xdata_req->count &&
-           __afr_attr_is_known(cached) && !cached->was_awaited &&
-           !priv->cached.waiting_listings &&
-           (cached->valid || !cached->deferred) &&
-           !(cached->fd->flags & (O_SYNC | O_DSYNC)) &&
-           caller->pid == cached->fd->pid &&
+           __afr_attr_may_defer(cached) && caller->pid == cached->fd->pid &&
            caller->uid == cached->owner->root->uid &&
            (!caller->uid ||
             (caller->uid == cached->attr.ia_uid && !(valid & OWNER)));
@@ -164,9 +196,11 @@ __afr_attr_defer(afr_cached_lock_t *cached, call_frame_t *frame)
     afr_local_t *local = frame->local;
     int32_t valid = local->cont.setattr.valid & ~NOW;
     struct iatt after = cached->attr;
+    gf_boolean_t is_only_ctime = _gf_false;
 
     /* rsync sets the file's present mode. The write sets the ctime anyway. */
-    if (local->op == GF_FOP_WRITE && cached->valid && cached->is_only_ctime) {
+    if (local->op == GF_FOP_WRITE && cached->valid && cached->is_only_ctime &&
+        !cached->is_sending && !cached->contents.buffer) {
         STACK_DESTROY(cached->deferred->root);
         cached->deferred = NULL;
         cached->valid = 0;
@@ -176,24 +210,17 @@ __afr_attr_defer(afr_cached_lock_t *cached, call_frame_t *frame)
         return _gf_false;
 
     afr_attr_apply(&after, &local->cont.setattr.in_buf, valid);
-    after.ia_ctime = frame->root->ctime.tv_sec;
-    after.ia_ctime_nsec = frame->root->ctime.tv_nsec;
+    is_only_ctime = !cached->valid && valid == GF_SET_ATTR_MODE &&
+                    afr_attr_only_widens(&after, &cached->attr);
     if (!afr_attr_only_widens(&cached->attr, &after) ||
-        !afr_has_changed_later(&after, &cached->attr) ||
-        !(local->xdata_rsp = local->xdata_rsp ?: dict_new()) ||
-        !(cached->deferred = cached->deferred ?: copy_frame(frame)))
+        !__afr_attr_answer_deferred(cached, frame, &after))
         return _gf_false;
 
-    cached->deferred->root->ctime = frame->root->ctime;
-    cached->deferred->root->flags |= frame->root->flags;
-    cached->is_only_ctime = !cached->valid && valid == GF_SET_ATTR_MODE &&
-                            afr_attr_only_widens(&after, &cached->attr);
+    /* write-behind's frames are root's. */
+    cached->deferred->root->uid = frame->root->uid;
+    cached->deferred->root->gid = frame->root->gid;
+    cached->is_only_ctime = is_only_ctime;
     cached->valid |= valid;
-    local->cont.inode_wfop.prebuf = cached->attr;
-    local->cont.inode_wfop.postbuf = cached->attr = after;
-    if (dict_set_static_ptr(local->xdata_rsp, GF_DEFERRED, cached->fd))
-        return _gf_false;
-    local->fd = fd_ref(cached->fd);
     return _gf_true;
 }
 
@@ -212,6 +239,8 @@ afr_attr_sent(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
         cached->must_go = _gf_true;
     }
     cached->deferred = NULL;
+    cached->is_sending = _gf_false;
+    cached->valid = 0;
     list_splice_init(&cached->waiters, &waiters);
     afr_cached_leave(cached);
 
@@ -220,14 +249,21 @@ afr_attr_sent(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
     return 0;
 }
 
+/* Sends the deferred parts of `attr`, if any, and resumes those who wait. */
 void
-afr_attr_send(afr_cached_lock_t *cached, int32_t valid)
+afr_attr_send(afr_cached_lock_t *cached, struct iatt *attr, dict_t *xdata)
 {
     call_frame_t *frame = cached->deferred;
     xlator_t *this = frame->this;
 
-    STACK_WIND_COOKIE(frame, afr_attr_sent, cached, this, this->fops->fsetattr,
-                      cached->fd, &cached->attr, valid, NULL);
+    frame->root->ctime = (struct timespec){attr->ia_ctime, attr->ia_ctime_nsec};
+    frame->root->flags = MDATA_CTIME;
+    if (cached->valid)
+        STACK_WIND_COOKIE(frame, afr_attr_sent, cached, this,
+                          this->fops->fsetattr, cached->fd, attr, cached->valid,
+                          xdata);
+    else
+        afr_attr_sent(frame, cached, this, 0, 0, NULL, NULL, NULL);
 }
 
 /* -- requests that wait for them */

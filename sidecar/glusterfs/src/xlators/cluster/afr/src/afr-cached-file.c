@@ -69,7 +69,7 @@ afr_file_release(afr_cached_lock_t *cached)
 }
 
 const afr_cached_kind_t afr_cached_file = {
-    .send = afr_attr_send,
+    .send = afr_contents_send,
     .release = afr_file_release,
 };
 
@@ -80,7 +80,9 @@ afr_file_answer(call_frame_t *frame, int error)
 {
     afr_local_t *local = frame->local;
 
-    local->op_ret = error ? -1 : 0;
+    local->op_ret = local->op == GF_FOP_WRITE ? local->transaction.len : 0;
+    if (error)
+        local->op_ret = -1;
     local->op_errno = error;
     local->transaction.unwind(frame, frame->this);
     AFR_STACK_DESTROY(frame);
@@ -129,7 +131,8 @@ afr_file_lock(call_frame_t *frame)
         return _gf_false;
     }
 
-    if (__afr_attr_defer(cached, frame)) {
+    if (__afr_attr_defer(cached, frame) ||
+        __afr_contents_defer(cached, frame)) {
         afr_cached_leave(NULL);
         afr_file_answer(frame, 0);
     } else if (cached->deferred ? cached->deferred->root ==

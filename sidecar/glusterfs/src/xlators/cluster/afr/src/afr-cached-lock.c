@@ -103,17 +103,17 @@ void
 afr_cached_leave(afr_cached_lock_t *cached)
 {
     gf_boolean_t releases = _gf_false;
-    int32_t valid = 0;
+    gf_boolean_t sends = _gf_false;
 
     if (cached && (cached->must_go || !list_empty(&cached->waiters))) {
-        valid = cached->valid;
-        cached->valid = 0;
+        sends = cached->deferred && !cached->is_sending;
+        cached->is_sending |= sends;
         releases = __afr_cached_ends(cached);
     }
     pthread_mutex_unlock(&afr_cached_mutex);
 
-    if (valid)
-        cached->kind->send(cached, valid);
+    if (sends)
+        cached->kind->send(cached);
     if (!releases)
         return;
     cached->kind->release(cached);

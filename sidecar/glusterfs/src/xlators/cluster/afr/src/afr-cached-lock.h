@@ -29,7 +29,7 @@ struct afr_cached;
 
 /* What differs between the lock of a file and that of a folder. */
 typedef struct {
-    void (*send)(struct afr_cached *cached, int32_t valid); /* of attr */
+    void (*send)(struct afr_cached *cached); /* what is deferred */
     void (*release)(struct afr_cached *cached);
     void (*released)(struct afr_cached *cached); /* or NULL */
 } afr_cached_kind_t;
@@ -65,9 +65,18 @@ typedef struct afr_cached {
     gf_boolean_t is_attr_unsure; /* until a change runs alone */
     gf_boolean_t has_new_names;
     gf_boolean_t was_awaited; /* as by a close: no more is deferred */
-    call_frame_t *deferred;   /* sends the parts of attr that are in `valid` */
-    int32_t valid;            /* 0 once they are under way */
+    call_frame_t *deferred;   /* sends `contents`, then `valid` */
+    gf_boolean_t is_sending;
+    int32_t valid;              /* the deferred parts of attr */
     gf_boolean_t is_only_ctime; /* that they change */
+    struct {
+        struct iobref *buffer; /* or NULL */
+        struct iovec bytes;    /* the last of the file */
+        struct timespec stamp; /* of the last write */
+        unsigned int stamp_flags;
+        dict_t *xdata;    /* of the write, while it runs */
+        struct iatt attr; /* that the program has seen */
+    } contents;
 } afr_cached_lock_t;
 
 /* Guards all cached locks. Functions that begin with __ need it. */
@@ -134,9 +143,14 @@ __afr_attr_changes(afr_cached_lock_t *cached, afr_local_t *local);
 void
 __afr_attr_changed(afr_cached_lock_t *cached, afr_local_t *local);
 gf_boolean_t
+__afr_attr_may_defer(afr_cached_lock_t *cached);
+gf_boolean_t
+__afr_attr_answer_deferred(afr_cached_lock_t *cached, call_frame_t *frame,
+                           struct iatt *after);
+gf_boolean_t
 __afr_attr_defer(afr_cached_lock_t *cached, call_frame_t *frame);
 void
-afr_attr_send(afr_cached_lock_t *cached, int32_t valid);
+afr_attr_send(afr_cached_lock_t *cached, struct iatt *attr, dict_t *xdata);
 gf_boolean_t
 afr_attr_known(xlator_t *this, inode_t *inode, dict_t *xdata,
                struct iatt *attr);
@@ -151,6 +165,13 @@ gf_boolean_t
 afr_attr_end_flush(call_frame_t *frame, fd_t *fd, dict_t *xdata);
 int
 afr_attr_error(xlator_t *this, fd_t *fd);
+
+/* afr-cached-contents.c */
+
+gf_boolean_t
+__afr_contents_defer(afr_cached_lock_t *cached, call_frame_t *frame);
+void
+afr_contents_send(afr_cached_lock_t *cached);
 
 /* afr-cached-file.c */
 
@@ -175,7 +196,7 @@ afr_cached_answered(afr_local_t *local, xlator_t *this);
 void
 afr_cached_unlock(afr_local_t *local, xlator_t *this);
 
-/* At the start of a fop that could show or overtake deferred attributes:
+/* At the start of a fop that could show or overtake deferred changes:
  * returns, and calls it again once they have arrived. */
 #define AFR_AWAIT_ATTRIBUTES(inode, fop, args...)                            \
     do {                                                                     \
