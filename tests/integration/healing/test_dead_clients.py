@@ -72,11 +72,43 @@ def test_a_half_made_rename_keeps_a_file_that_a_brick_has_never_got(rig, away, r
     assert_all_have(pvc, found)
 
 
+@pytest.mark.parametrize("lacks_old", [WITNESS, 1], ids=["linked target", "renamer without a vote"])
+def test_a_half_made_rename_is_made_or_undone_if_two_bricks_each_lack_a_file(rig, lacks_old):
+    """Only the first copy makes it. The second lacks the new file, so each folder has other voters."""
+    pvc, renames = rig.pvc(), {"a/new": "b/file", "c/new": "d/file"}
+    for folder in "abcd":
+        (pvc.a / folder).mkdir()
+    with no_heals(rig):
+        rig.leave(lacks_old)
+        for target in renames.values():
+            (pvc.a / target).write_text("old")
+            (pvc.a / f"{target}-link").hardlink_to(pvc.a / target)
+        rig.come_back(lacks_old)
+        rig.leave(2)
+        for source in renames:
+            (pvc.a / source).write_text("new")
+        rig.come_back(2)
+        for first_look, (source, target) in enumerate(renames.items()):
+            interrupt_rename(pvc, source, target, [WITNESS], rig.a.crash)
+            rig.await_bricks()
+            assert not (pvc.on(2) / source).exists()
+            (pvc.b / (source, target)[first_look]).exists()
+    found = tree(pvc.b)
+    for source, target in renames.items():
+        assert (found.get(source), found.get(target)) in ((b"new", b"old"), (None, b"new"))
+    assert_all_have(pvc, found)
+
+
 def drop_packets(rig, *nodes):
     """Of client A to these nodes, and to no others."""
     rules = "".join(f"ip daddr {address(node)} drop; " for node in nodes)
     table = f"table ip test {{ chain out {{ type filter hook output priority 0; {rules} }}; }}"
     run("ip", "netns", "exec", rig.network(rig.a.number), "nft", "-f", "-", text=f"flush ruleset\n{table}")
+
+
+def head(path):
+    with path.open("rb") as file:
+        return file.read(len("firstlast"))
 
 
 def die_in_writes(pvc, names, away):
@@ -89,7 +121,7 @@ def die_in_writes(pvc, names, away):
             os.write(writer.stdin.fileno(), text)
         wait_for(
             "the writes arrive",
-            lambda: all(text in (pvc.on(node) / name).read_bytes() for name in names),
+            lambda: all(text in head(pvc.on(node) / name) for name in names),
             120,
         )
 
@@ -107,7 +139,7 @@ def die_in_writes(pvc, names, away):
         wait_for("its sockets have given up", has_no_unsent_bytes)
         drop_packets(rig)
         rig.leave(*away)
-        has_spread = b"last" in b"".join(tree(pvc.on(1)).values())
+        has_spread = any(b"last" in head(pvc.on(1) / name) for name in names)
         rig.a.replace()
     assert not has_spread
     rig.await_bricks()
@@ -127,3 +159,14 @@ def test_what_a_reader_got_of_a_last_write_outlasts_that_copy(rig, away):
         rig.b.forget()
         assert tree(pvc.b) == seen == dict.fromkeys(before, b"firstlast")
     assert_all_have(pvc, seen)
+
+
+def test_a_lookup_leaves_a_large_file_to_the_heal(rig):
+    pvc, size = rig.pvc(1 << 30), 200 << 20
+    with (pvc.a / "large").open("wb") as file:
+        file.truncate(size)
+    with no_heals(rig):
+        die_in_writes(pvc, ["large"], ())
+        assert head(pvc.b / "large") == b"firstlast"
+        assert head(pvc.on(1) / "large") == b"first\0\0\0\0"
+    assert head(pvc.on(1) / "large") == b"firstlast"

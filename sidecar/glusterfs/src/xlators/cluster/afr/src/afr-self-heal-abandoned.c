@@ -34,6 +34,8 @@
 #define RANK (1 << 16)
 /* Copies that differ for longer make a lookup wait for the writer's lock. */
 #define STALLED ((int64_t)GF_SEC_IN_NS)
+/* A lookup compares no longer file, because all users wait for that. */
+#define MOST_COMPARED (128 * GF_UNIT_MB)
 
 static gf_boolean_t
 afr_has_replied(struct afr_reply *reply)
@@ -348,7 +350,8 @@ afr_blame_shorter_sinks(call_frame_t *frame, inode_t *inode, int source,
 
 /* Gives the chosen contents to the copies that lack them. One that fails is
  * blamed, as in a write. So is one that has been truncated: a part of the
- * longer contents would be no version of the file. */
+ * longer contents would be no version of the file. A large file is left to the
+ * heal daemon in the same way. */
 static void
 afr_spread_change(call_frame_t *frame, inode_t *inode,
                   struct afr_reply *replies)
@@ -363,6 +366,7 @@ afr_spread_change(call_frame_t *frame, inode_t *inode,
         return;
     for (int i = 0; i < priv->child_count; i++)
         sinks[i] = plan.behind >> i & 1 &&
+                   replies[plan.best].poststat.ia_size <= MOST_COMPARED &&
                    !afr_has_changed_later(&replies[i].poststat,
                                           &replies[plan.best].poststat);
     if (AFR_COUNT(sinks, priv->child_count) &&
