@@ -62,6 +62,16 @@ def check_power_cut(life, synced, error):
     assert {fsync(gfid) for gfid in gfids} == {error}
 
 
+def check_overtaken_answer():
+    """The second of two changes after the cut is answered first, with the ctime of the other."""
+    connect("11", uptime=1000)
+    write(gfids := new_files())
+    connect(f"12 11 900 {UNRANKED}", uptime=0)
+    for ctime in (NEW, OLD):
+        library.gf_unsynced_meet(gfids[0], ctime)
+    assert fsync(gfids[0], NEW) == errno.EIO
+
+
 def check_rollback():
     connect("5", uptime=1000)
     write([gfid := new_files()[0]])
@@ -80,4 +90,5 @@ if __name__ == "__main__":
     check_write_errors()
     check_power_cut(1, synced=900, error=errno.EIO)
     check_power_cut(3, synced=9000, error=0)
+    check_overtaken_answer()
     check_rollback()

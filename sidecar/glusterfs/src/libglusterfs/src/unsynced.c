@@ -275,7 +275,8 @@ gf_unsynced_fail(uuid_t gfid, int error)
 }
 
 /* After a blind loss, each older file gets an error. Its entry then stays, to
- * say that it has had that. */
+ * say that it has had that. A later ctime settles nothing, because it may be
+ * that of a change whose answer is still on its way. */
 void
 gf_unsynced_meet(uuid_t gfid, int64_t ctime)
 {
@@ -287,9 +288,12 @@ gf_unsynced_meet(uuid_t gfid, int64_t ctime)
         if (!table->has_blind_losses ||
             !((group = *__group_of(gfid)) || table->blind_for_all))
             continue;
+        if (ctime > max(group, table->blind_for_all) &&
+            ctime != GF_UNSYNCED_NEW)
+            continue;
         entry = __touch(gfid, 0, GF_UNSYNCED_ERROR);
         if (entry->met != group + table->blind_for_all &&
-            ctime <= max(group, table->blind_for_all))
+            ctime != GF_UNSYNCED_NEW)
             entry->error = entry->error ?: EIO;
         entry->met = group + table->blind_for_all;
     }

@@ -80,7 +80,10 @@ gf_unsynced_review(void);
 
 /* -- for cluster/replicate */
 
-/* For each change or fsync, with the seconds of the ctime before it, or 0. */
+#define GF_UNSYNCED_NEW INT64_MAX
+
+/* For each change or fsync, with the seconds of the ctime before it, 0 if that
+ * is unknown, or GF_UNSYNCED_NEW for a file that it has created. */
 void
 gf_unsynced_meet(uuid_t gfid, int64_t ctime);
 

@@ -66,7 +66,7 @@ afr_note_entry_change(xlator_t *this, afr_local_t *local)
     if (!change.done)
         return;
     if (local->op == GF_FOP_CREATE || local->op == GF_FOP_MKDIR)
-        gf_unsynced_meet(gfid, INT64_MAX);
+        gf_unsynced_meet(gfid, GF_UNSYNCED_NEW);
     else if (local->op == GF_FOP_RENAME || local->op == GF_FOP_LINK)
         gf_unsynced_meet(gfid, 0);
     if (local->parent) {
