@@ -90,6 +90,24 @@ def test_a_program_without_the_lock_passes_while_a_holder_waits(start):
     assert second.end() == "last"
 
 
+def test_holders_of_two_locks_may_use_the_folders_in_opposite_order(start):
+    first, second, locks = start(0), start(1), {}
+    first.each([("call", "mkdir", folder) for folder in "ab"])
+    for holder in (first, second):
+        locks[holder] = [holder.call("open", folder, os.O_RDONLY) for folder in "ab"]
+    first.lock("flock", locks[first][0], "LOCK_EX")
+    first.write("a/file", "first")
+    for fd in locks[second]:
+        second.lock("flock", fd, "LOCK_EX")
+    assert waits(second, "write", "b/file", "second")
+    second.begin("each", [("write", f"{folder}/file", "second") for folder in "ba"])
+    first.lock("flock", locks[first][1], "LOCK_EX")
+    first.write("b/file", "first")
+    first.each([("call", "close", fd) for fd in locks[first]])
+    second.end()
+    assert [first.read(f"{folder}/file") for folder in "ab"] == ["second"] * 2
+
+
 def test_a_holder_that_waits_keeps_no_old_name_in_other_folders(start):
     """The kernel drops no name in a folder while a create waits there."""
     first, second, bystander = start(0), start(1), start(1)

@@ -14,6 +14,9 @@
  * request, the client takes the lock on the bricks, and parks the request while
  * another mount has it. The requests of other programs always pass.
  *
+ * The order in which a program has locked several folders is unknown. So its
+ * first request takes all their locks or none, and two mounts cannot deadlock.
+ *
  * If the bricks lose an exclusive lock, another machine may have used the
  * folder. Its holder then gets EIO there, until it has unlocked the folder.
  *
@@ -51,6 +54,8 @@ typedef struct fuse_folder {
     fd_t *turnstile;    /* while this mount is the next to get it */
     _Atomic int type;
     uint64_t taken;
+    gf_boolean_t is_used;     /* a holder's request has passed under the lock */
+    gf_boolean_t has_yielded; /* so only such a request takes it again */
 } fuse_folder_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -217,6 +222,7 @@ static void
 fuse_unlock_folder(fuse_folder_t *folder)
 {
     fuse_unlock_byte(fuse_set_root(folder, NULL), folder->byte);
+    folder->is_used = _gf_false;
 }
 
 /* With the mutex, or if the folder is busy. */
@@ -258,6 +264,7 @@ fuse_lock_folder_in_turn(xlator_t *this, fuse_folder_t *folder)
 {
     int error = 0;
 
+    folder->has_yielded = _gf_false;
     if (!folder->turnstile)
         error = fuse_lock_byte(this, TURNSTILES + folder->byte, F_WRLCK,
                                GF_LOCK_PLAIN, &folder->turnstile);
@@ -368,7 +375,8 @@ fuse_copy_folder_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
     if (folder->root && !caller)
         fuse_renew_folder_lock(this, folder);
     if (type != F_UNLCK && !folder->root &&
-        (!caller || fuse_is_under_flock(&folder->descriptors, caller)))
+        (caller ? fuse_is_under_flock(&folder->descriptors, caller)
+                : !folder->has_yielded))
         error = folder->is_broken ? EIO
                                   : fuse_lock_folder_in_turn(this, folder);
     pthread_mutex_unlock(&folder->busy);
@@ -477,6 +485,103 @@ fuse_folder_error(fuse_state_t *state, fuse_folder_t *folder)
     return error;
 }
 
+/* -- several locks of one program */
+
+/* As fuse_each_folder(), for all open folders. */
+static int
+fuse_all_folders(fuse_state_t *state,
+                 int (*function)(fuse_state_t *, fuse_folder_t *))
+{
+    int ret = 0;
+
+    pthread_mutex_lock(&mutex);
+    for (int bucket = 0; bucket < BUCKETS; bucket++) {
+        for (fuse_folder_t *each = folders[bucket]; each && !ret;
+             each = each->next) {
+            each->users++;
+            pthread_mutex_unlock(&mutex);
+            ret = function(state, each);
+            pthread_mutex_lock(&mutex);
+            each->users--;
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+    return ret;
+}
+
+/* Whether the caller is under a lock that is not used yet. The folder is busy.
+ */
+static gf_boolean_t
+fuse_is_first_user(fuse_state_t *state, fuse_folder_t *folder)
+{
+    return folder->type != F_UNLCK && !folder->is_used &&
+           fuse_is_under_flock(&folder->descriptors, state->finh->pid);
+}
+
+static int
+fuse_begins_to_use(fuse_state_t *state, fuse_folder_t *folder)
+{
+    gf_boolean_t begins = _gf_false;
+
+    pthread_mutex_lock(&folder->busy);
+    begins = fuse_is_first_user(state, folder);
+    pthread_mutex_unlock(&folder->busy);
+    return begins;
+}
+
+/* Other errors concern only the requests in that folder. */
+static int
+fuse_take_other_lock(fuse_state_t *state, fuse_folder_t *folder)
+{
+    return fuse_folder_error(state, folder) == EAGAIN ? EAGAIN : 0;
+}
+
+/* Fails if another thread has just given the lock up. */
+static int
+fuse_keep_lock(fuse_state_t *state, fuse_folder_t *folder)
+{
+    int error = 0;
+
+    pthread_mutex_lock(&folder->busy);
+    if (fuse_is_first_user(state, folder)) {
+        folder->is_used = folder->root != NULL;
+        error = folder->root || !folder->has_yielded ? 0 : EAGAIN;
+    }
+    pthread_mutex_unlock(&folder->busy);
+    state->folder.may_wait = error && !fuse_is_overdue(state);
+    return error;
+}
+
+static int
+fuse_yield_lock(fuse_state_t *state, fuse_folder_t *folder)
+{
+    pthread_mutex_lock(&folder->busy);
+    if (folder->root && fuse_is_first_user(state, folder)) {
+        fuse_unlock_folder(folder);
+        folder->has_yielded = _gf_true;
+    }
+    pthread_mutex_unlock(&folder->busy);
+    return 0;
+}
+
+/* Returns 0 if the request may pass, or an errno. */
+static int
+fuse_take_folder_locks(fuse_state_t *state)
+{
+    int error = fuse_each_folder(state, fuse_folder_error);
+
+    if (!fuse_uses_name(state->finh->opcode))
+        return error;
+    if (!error && fuse_each_folder(state, fuse_begins_to_use))
+        error = fuse_all_folders(state, fuse_take_other_lock)
+                    ?: fuse_all_folders(state, fuse_keep_lock);
+    if (error == EAGAIN)
+        fuse_all_folders(state, fuse_yield_lock);
+    return error;
+}
+
+/* -- the verdict */
+
 /* Parks or fails a request that lacks a folder's lock. Frees the state. */
 void
 fuse_deny_folder(fuse_state_t *state)
@@ -495,7 +600,7 @@ static void
 fuse_judge_request(fuse_state_t *state)
 {
     gf_boolean_t is_lookup = state->finh->opcode == FUSE_LOOKUP;
-    int error = fuse_each_folder(state, fuse_folder_error);
+    int error = fuse_take_folder_locks(state);
 
     /* A second try would open the file as it was before the lock. */
     if (error)
@@ -570,6 +675,7 @@ fuse_folder_locks_inherit(xlator_t *this)
         } else if (!folder->root) {
             folder->type = handle->shares_folder ? F_RDLCK : F_WRLCK;
             error = fuse_lock_folder(this, folder, GF_LOCK_RETAKEN);
+            folder->is_used = !error;
         }
         pthread_mutex_unlock(&folder->busy);
         fuse_put_folder(folder);
