@@ -62,10 +62,9 @@ def test_each_job_of_a_queue_is_taken_once(workers):
     assert sorted(first + second) == sorted(jobs)
 
 
-def test_calls_that_race_for_two_names_seldom_fail_unless_a_name_is_missing(start):  # noqa: F811
-    """The manual allows a rare ESTALE. With the kernel's one repetition alone, every eighth round has one."""
+def test_calls_that_race_for_two_names_fail_only_if_a_name_is_missing(start):  # noqa: F811
+    """With the kernel's one repetition alone, every eighth round has an ESTALE."""
     steps = [("write", "x"), ("rename", "x", "y"), ("unlink", "y")]
-    results = together(*((start(machine % 2), "repeat", steps, 12) for machine in range(4)))
+    results = together(*((start(machine % 2), "repeat", steps, 30) for machine in range(4)))
     counts = sum(map(Counter, results), Counter())
-    assert counts.keys() - {"ESTALE"} == {"done", "ENOENT"}
-    assert counts["ESTALE"] < counts.total() / len(steps) / 20
+    assert counts.keys() == {"done", "ENOENT"}, counts

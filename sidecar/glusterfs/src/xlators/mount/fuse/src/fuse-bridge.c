@@ -939,6 +939,8 @@ send_fuse_err(xlator_t *this, fuse_in_header_t *finh, int error)
     fouh.error = -error;
     iov_out.iov_base = &fouh;
 
+    if (error == ESTALE)
+        fuse_expect_repetition(finh->pid);
     if (error == ESTALE &&
         (finh->opcode == FUSE_LOOKUP || finh->opcode == FUSE_GETATTR ||
          finh->opcode == FUSE_OPEN || finh->opcode == FUSE_CREATE ||
@@ -3092,7 +3094,7 @@ fuse_rename_resume(fuse_state_t *state)
 
         /* facilitate retry from VFS */
         if ((!state->loc.inode) && (state->resolve.op_errno == ENOENT))
-            state->resolve.op_errno = ESTALE;
+            state->resolve.op_errno = fuse_missing_name_error(state);
 
         send_fuse_err(state->this, state->finh,
                       state->resolve.op_errno ?: ESTALE);

@@ -254,7 +254,7 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
     if (IA_ISDIR(attr->ia_type) && loc->parent && loc->name)
         return fuse_finds_renamed_folder(state, attr);
     if (!IA_ISREG(attr->ia_type) || attr->ia_nlink != 1 || !loc->parent ||
-        !loc->name || !(inode = inode_find(state->itable, attr->ia_gfid)))
+        !loc->name || !(inode = fuse_known_inode(attr->ia_gfid)))
         return _gf_false;
 
     WITH_NODE(node, state->this, inode)

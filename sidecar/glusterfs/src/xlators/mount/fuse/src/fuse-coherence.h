@@ -323,6 +323,10 @@ gf_boolean_t
 fuse_renames_to_itself(fuse_state_t *state);
 gf_boolean_t
 fuse_repeats_call(fuse_state_t *state, int error);
+void
+fuse_expect_repetition(uint32_t thread);
+int
+fuse_missing_name_error(fuse_state_t *state);
 
 /* fuse-rename-lock.c */
 gf_boolean_t

@@ -22,6 +22,13 @@
  * costs only a second try of the kernel's, or of ours. */
 static _Atomic gf_boolean_t is_repeating[THREADS];
 
+/* The thread is about to get ESTALE, for any request. */
+void
+fuse_expect_repetition(uint32_t thread)
+{
+    is_repeating[thread % THREADS] = _gf_true;
+}
+
 /* A file has both names during its rename across replica sets. */
 static void
 fuse_await_rename(fuse_state_t *state)
@@ -96,6 +103,9 @@ fuse_verify_links(void *data)
     if (!error && state->xdata &&
         dict_get_sizen(state->xdata, GF_RENAME_NOREPLACE))
         error = EEXIST;
+    if (error == ESTALE && !state->meant &&
+        is_repeating[state->finh->pid % THREADS])
+        state->meant = inode_ref(file);
     inode_unref(file);
     return error;
 }
@@ -105,6 +115,8 @@ fuse_links_verified(int error, call_frame_t *frame, void *data)
 {
     fuse_state_t *state = data;
 
+    if (fuse_repeats_call(state, error))
+        return 0;
     /* Nothing has changed, but the kernel moves its dentry. */
     if (!error)
         fuse_name_changed(state, &state->loc, &state->loc2);
@@ -247,6 +259,17 @@ fuse_try_again(fuse_state_t *state, synctask_fn_t find)
     return _gf_true;
 }
 
+/* Returns the error for a rename whose old name is missing. */
+int
+fuse_missing_name_error(fuse_state_t *state)
+{
+    return state->loc.parent &&
+                   atomic_exchange(&is_repeating[state->finh->pid % THREADS],
+                                   _gf_false)
+               ? ENOENT
+               : ESTALE;
+}
+
 /* For the result of a rename or an unlink. Returns true if it has taken the
  * request over, to fail or resume it. */
 gf_boolean_t
@@ -265,7 +288,7 @@ fuse_repeats_call(fuse_state_t *state, int error)
         *repeats = _gf_false;
         return _gf_false;
     }
-    if (!state->meant && !atomic_exchange(repeats, _gf_true))
+    if (!state->meant && !*repeats)
         return _gf_false;
     return fuse_try_again(state, fuse_find_names);
 }
