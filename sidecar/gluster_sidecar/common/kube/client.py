@@ -24,6 +24,7 @@ from gluster_sidecar.errors import ApiError
 
 from . import Object
 from .refusals import refusal
+from .tls import client_context
 
 T = TypeVar("T")
 SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
@@ -87,12 +88,9 @@ class Api:
             text = self._context.read_text()
             if text and text == self._trusted:
                 return
-            context = ssl.create_default_context(cafile=self._context)
+            context = client_context(self._context)
         except (OSError, ValueError) as error:
             raise ApiError(f"{self._context} cannot be read: {error}") from error
-        # Python 3.13 checks certificates more strictly than Kubernetes' own clients. For example, it requires
-        # a key identifier that the authorities of older clusters omit.
-        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         self._pool, self._trusted = _connections(context), text
 
     def _credentials(self) -> dict[str, str]:

@@ -24,6 +24,7 @@ from kubernetes.config import ConfigException, incluster_config, kube_config
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 
 from .proxy import Proxy, choose
+from .tls import client_context
 
 RENEWAL_PAUSE: Final = timedelta(seconds=30)
 LOAD_ERRORS: Final = (ConfigException, yaml.YAMLError, OSError, *MALFORMED_OBJECT_ERRORS)
@@ -97,8 +98,7 @@ def _service_account() -> Login:
 
 
 def _tls(configuration: Configuration) -> ssl.SSLContext:
-    tls = ssl.create_default_context(cafile=configuration.ssl_ca_cert)
-    tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # see `client.Api`
+    tls = client_context(configuration.ssl_ca_cert)
     if not configuration.verify_ssl:
         tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
     if configuration.cert_file:

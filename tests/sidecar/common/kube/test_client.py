@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.tls import client_context
 from gluster_sidecar.errors import ApiError, Conflict
 
 
@@ -100,6 +101,14 @@ def test_an_authority_that_was_rotated_is_read_again(server: Server, tmp_path: P
     assert api.get("/x")["message"]
     rotate()
     assert api.get("/x")["message"]
+
+
+def test_no_connection_changes_the_protocols_that_another_thread_may_be_reading():
+    context, hello = client_context(None), ssl.MemoryBIO()
+    context.set_alpn_protocols(["changed"])
+    with pytest.raises(ssl.SSLWantReadError):
+        context.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="api").do_handshake()
+    assert b"http/1.1" in hello.read()
 
 
 @pytest.mark.parametrize(("date", "expected"), [("Sun, 09 Sep 2001 01:46:40 GMT", 1e9 + 0.5), ("soon", None)])
