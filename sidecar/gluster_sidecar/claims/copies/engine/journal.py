@@ -13,6 +13,8 @@ from gluster_sidecar.claims.store.bricks import Bricks
 _RECORD: Final = struct.Struct(">QQQBB")
 _DOWN: Final = 1
 """In place of a position. No journal has it."""
+LONGEST_WRITE: Final = 4 << 20
+"""No request is longer. An arbiter gets one byte in place of each."""
 
 
 class Kind(IntEnum):
@@ -48,17 +50,23 @@ class Journal:
         self.positions = {brick: self.positions.get(brick, _DOWN) for brick in names}
         for copies in sets:
             witnesses = absent = 0
-            for brick in copies:
+            written: set[tuple[int, int]] = set()
+            for number, brick in enumerate(copies):
                 before = self.positions[brick]
-                witnesses += yield from self._read(brick)
+                witnesses += yield from self._read(brick, written, follows_gap=witnesses < number)
                 absent += before == self.positions[brick] == _DOWN
             # With three copies, a change needs two, so any two know of it.
             is_whole &= 2 * witnesses > len(copies) or 0 < witnesses == len(copies) - absent
         if not is_whole:
             yield Change(Kind.GAP)
 
-    def _read(self, brick: str) -> Generator[Change, None, bool]:
-        """Returns whether nothing is missing."""
+    def _read(
+        self, brick: str, written: set[tuple[int, int]], *, follows_gap: bool
+    ) -> Generator[Change, None, bool]:
+        """Returns whether nothing is missing. `written` collects the inodes and offsets of the set's writes.
+
+        An arbiter is the last of its set. If a full copy's records are missing, it alone may know of a write.
+        """
         end = None
         while end is None or self.positions[brick] < end:
             page = self.bricks.page(brick, self.positions[brick])
@@ -71,6 +79,10 @@ class Journal:
                 if len(name := page.records[name_at : name_at + name_length]) < name_length:
                     break
                 at = name_at + name_length
+                if kind == Kind.WRITTEN:
+                    if follows_gap and length == 1 and (inode, offset) not in written:
+                        length = LONGEST_WRITE
+                    written.add((inode, offset))
                 if kind != Kind.MISSED or self.positions.get(name.decode()) != _DOWN:
                     yield Change(kind, inode, offset, offset + length, name)
             self.positions[brick] += at
