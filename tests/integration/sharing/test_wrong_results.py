@@ -142,7 +142,7 @@ def test_a_file_in_split_brain_does_not_read_as_empty(claims, known_by):
     split(claims, "split", (1, 0, 0))[1].write_text("only the second copy has this")
     remount(claims.pool, B, bricks=len(NODES))
     claims.pool.shell(B, f"{known_by} || true")
-    with pytest.raises(OSError, match="not connected"):
+    with pytest.raises(OSError, match="Input/output error"):
         os.close(os.open(claims.pool.files(B) / "m/split", os.O_RDONLY))
 
 
