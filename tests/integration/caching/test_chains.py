@@ -6,6 +6,7 @@ import signal
 import stat
 import struct
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -131,3 +132,41 @@ def test_a_close_reports_deferred_writes_that_the_disks_refuse(pvc):
             with pytest.raises(OSError, match=r"not permitted|not connected|Input/output"):
                 os.close(file)
         (pvc.a / name).unlink()
+
+
+def commit(file, name):
+    os.pwrite(file, name.encode().ljust(8192), 0)
+    os.fdatasync(file)
+
+
+def test_a_write_goes_with_its_sync(rig, pvc):
+    (pvc.b / "log").write_bytes(bytes(8192))
+    names = new_names(FILES)
+    with open(pvc.a / "log", "rb+") as log:
+        assert rounds(rig.a, partial(commit, log.fileno()), names) < 1.5
+        assert {copy.read_text().strip() for copy in pvc.copies("log").values()} == {names[-1]}
+        os.pwrite(log.fileno(), b"no sync follows".ljust(8192), 0)
+        for copy in pvc.copies("log").values():
+            wait_for("the write", lambda copy=copy: copy.read_text().strip() == "no sync follows")
+
+
+def test_writes_that_went_with_their_syncs_survive_a_power_cut(rig, pvc):
+    with open(pvc.a / "log", "xb") as log:
+        os.fsync(log.fileno())
+        for name in (names := new_names(10)):
+            commit(log.fileno(), name)
+        rig.leave(1, 2, loses_power=True)
+        rig.come_back(1, 2)
+        assert {copy.read_text().strip() for copy in pvc.copies("log").values()} == {names[-1]}
+
+
+def test_a_copy_that_refuses_a_write_is_blamed_before_its_sync_returns(pvc):
+    with open(pvc.a / "log", "xb") as log:
+        for name in new_names(5):
+            commit(log.fileno(), name)
+        good, bad = pvc.copies("log").values()
+        with immutable([bad]):
+            commit(log.fileno(), "last")
+            assert good.read_text().strip() == "last"
+            assert any(os.getxattr(good, "trusted.afr.data-client-1"))
+    assert (pvc.b / "log").read_text().strip() == "last"

@@ -14,7 +14,7 @@
  * it had come alone, begins it after the one before has ended in whatever way,
  * and answers all together. So no step may wait for a lock. */
 
-#include <glusterfs/xlator.h>
+#include <glusterfs/call-stub.h>
 
 /* -- on the wire */
 
@@ -137,6 +137,17 @@ gf_follower_xdata(gf_follower_t *follower)
         dict_unref(xdata);
     GF_FREE(copy);
     return NULL;
+}
+
+/* Makes an fsync that waits a follower. Returns the write's xdata, or NULL. */
+static inline dict_t *
+gf_follow_with_fsync(call_stub_t *fsync)
+{
+    if (fsync->args.xdata)
+        return NULL;
+    fsync->args.xdata = gf_follower_xdata(
+        &(gf_follower_t){.op = GF_FOP_FSYNC, .flags = fsync->args.datasync});
+    return fsync->args.xdata ? dict_ref(fsync->args.xdata) : NULL;
 }
 
 /* In a write that ends before this offset: write-behind has acknowledged it,

@@ -125,14 +125,29 @@ afr_contents_sent(call_frame_t *frame, void *cookie, xlator_t *this,
     return 0;
 }
 
-/* Returns the xdata that lets the deferred attributes follow, or NULL. */
+static dict_t *
+afr_contents_waiting_fsync(afr_cached_lock_t *cached)
+{
+    call_stub_t *first = NULL;
+    dict_t *xdata = NULL;
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    if (!list_empty(&cached->waiters))
+        first = list_first_entry(&cached->waiters, call_stub_t, list);
+    if (first && first->fop == GF_FOP_FSYNC && first->args.fd == cached->fd)
+        xdata = gf_follow_with_fsync(first);
+    pthread_mutex_unlock(&afr_cached_mutex);
+    return xdata;
+}
+
+/* Returns the xdata that lets the attributes or an fsync follow, or NULL. */
 static dict_t *
 afr_contents_follower(afr_cached_lock_t *cached)
 {
     struct iatt *attr = &cached->contents.attr;
 
     if (!cached->valid)
-        return NULL;
+        return afr_contents_waiting_fsync(cached);
     return gf_follower_xdata(
         &(gf_follower_t){.op = GF_FOP_FSETATTR,
                          .flags = cached->valid,
