@@ -170,3 +170,31 @@ def test_a_copy_that_refuses_a_write_is_blamed_before_its_sync_returns(pvc):
             assert good.read_text().strip() == "last"
             assert any(os.getxattr(good, "trusted.afr.data-client-1"))
     assert (pvc.b / "log").read_text().strip() == "last"
+
+
+def test_the_creator_opens_its_file_again_without_a_request(rig, pvc):
+    """As rsync does. On a busy machine, some locks go idle before that."""
+
+    def copy(name):
+        (pvc.a / name).write_text("text")
+        os.utime(pvc.a / name, (1000, 2000))
+        with open(pvc.a / name, "rb") as file:
+            os.fchmod(file.fileno(), 0o640)
+
+    names = new_names(FILES)
+    assert rig.a.rounds(lambda: [copy(name) for name in names], FILES).get("open", 0) < 0.4
+    assert {state(pvc.b / name) for name in names} == {(0o640, 0, 0, 4)}
+
+
+def test_the_creators_open_sees_what_another_node_has_done(pvc):
+    (pvc.a / "elsewhere").mkdir()
+    for name in new_names(20):
+        (pvc.a / name).write_text("text")
+        os.link(pvc.b / name, pvc.b / "elsewhere" / name)
+        with open(pvc.a / name, "rb") as file:
+            assert os.fstat(file.fileno()).st_nlink == 2
+    for name in new_names(20):
+        (pvc.a / name).write_text("text")
+        with open(pvc.a / name, "rb", buffering=0, opener=lambda path, _: os.open(path, os.O_DIRECT)) as file:
+            (pvc.b / name).unlink()
+            assert file.read() == b"text"

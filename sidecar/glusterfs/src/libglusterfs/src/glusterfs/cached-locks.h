@@ -32,6 +32,14 @@
  * any other request could use the entry. In the reply to an inodelk: the client
  * has had the lock ever since, so the file has not moved. */
 #define GF_LOCK_NEW "glusterfs.lock-new"
+/* Its value in the first reply if another client's link waits for that lock. */
+#define GF_LINKS_WAIT 2
+
+/* In a stat, within a client, with the address of a pointer as the value. It
+ * succeeds only if this client has had the locks of the file and its folder
+ * since it made the file. It then stores a reference to the creator's fd_t.
+ * In an open: that was so, and no change of permissions can make it fail. */
+#define GF_OWN_FILE "glusterfs.own-file"
 
 /* In the reply to a setattr or a write, within a client: a flush of this fd_t
  * will send it. */

@@ -88,8 +88,48 @@ afr_attr_known(xlator_t *this, inode_t *inode, dict_t *xdata, struct iatt *attr)
     return is_known;
 }
 
-/* A lookup may show another client's link or rename, which needs no
- * such lock. */
+/* Another client's rename needs only the folder's lock. */
+static gf_boolean_t
+__afr_has_kept_folder(afr_private_t *priv, afr_cached_lock_t *file)
+{
+    afr_cached_lock_t *folder = NULL;
+
+    list_for_each_entry(folder, &priv->cached.locks, list)
+    {
+        if (folder->since == file->folder_since &&
+            !gf_uuid_compare(folder->loc.gfid, file->loc.pargfid))
+            return __afr_cached_holds(folder);
+    }
+    return _gf_false;
+}
+
+/* Returns whether the stat has GF_OWN_FILE, and thus its answer. */
+gf_boolean_t
+afr_attr_answers_owner(call_frame_t *frame, inode_t *inode, dict_t *xdata)
+{
+    afr_inode_ctx_t *ctx = NULL;
+    afr_cached_lock_t *cached = NULL;
+    fd_t **creator = NULL;
+    struct iatt attr = {0};
+
+    if (!xdata || dict_get_ptr(xdata, GF_OWN_FILE, (void **)&creator))
+        return _gf_false;
+    if ((ctx = afr_cached_enter(frame->this, inode))) {
+        cached = ctx->cached.lock;
+        if (__afr_attr_is_known(cached) && !cached->deferred &&
+            __afr_has_kept_folder(frame->this->private, cached)) {
+            *creator = fd_ref(cached->fd);
+            attr = cached->attr;
+        }
+        afr_cached_leave(NULL);
+    }
+    STACK_UNWIND_STRICT(stat, frame, *creator ? 0 : -1, *creator ? 0 : EAGAIN,
+                        &attr, NULL);
+    return _gf_true;
+}
+
+/* A lookup may show another client's rename, or a link on a brick without
+ * GF_LINKS_WAIT. They need no such lock. */
 void
 afr_attr_distrust(xlator_t *this, inode_t *inode)
 {

@@ -337,6 +337,7 @@ __afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode,
     INIT_LIST_HEAD(&cached->waiters);
     cached->owner->local = cached;
     cached->event_generation = local->event_generation;
+    cached->since = gf_now_ns();
     cached->kind = kind;
     cached->ctx = ctx;
     cached->loc.inode = inode_ref(inode);

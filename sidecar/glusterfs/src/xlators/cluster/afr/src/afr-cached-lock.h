@@ -43,9 +43,10 @@ typedef struct afr_cached {
     afr_inode_ctx_t *ctx;
     loc_t loc;
     call_frame_t *owner;
-    struct list_head users;       /* transactions */
-    struct list_head waiters;     /* stubs, for the release or the attributes */
-    uint64_t locked;              /* children, a bit each */
+    struct list_head users;   /* transactions */
+    struct list_head waiters; /* stubs, for the release or the attributes */
+    uint64_t locked;          /* children, a bit each */
+    uint64_t since;
     int pending;                  /* answers */
     struct afr_cached *next_idle; /* of those that go together */
 
@@ -58,8 +59,9 @@ typedef struct afr_cached {
 
     /* Of a file. */
     fd_t *fd;
-    uint64_t failed;      /* children that keep their mark */
-    gf_boolean_t is_lent; /* at the release: DHT has the lock against a move */
+    uint64_t failed;       /* children that keep their mark */
+    gf_boolean_t is_lent;  /* at the release: DHT has the lock against a move */
+    uint64_t folder_since; /* of the lock under which it was made, or 0 */
     struct iatt attr;
     gf_boolean_t has_attr;
     gf_boolean_t is_attr_unsure; /* until a change runs alone */
@@ -154,6 +156,8 @@ afr_attr_send(afr_cached_lock_t *cached, struct iatt *attr, dict_t *xdata);
 gf_boolean_t
 afr_attr_known(xlator_t *this, inode_t *inode, dict_t *xdata,
                struct iatt *attr);
+gf_boolean_t
+afr_attr_answers_owner(call_frame_t *frame, inode_t *inode, dict_t *xdata);
 void
 afr_attr_distrust(xlator_t *this, inode_t *inode);
 afr_cached_lock_t *

@@ -65,17 +65,23 @@ static void
 afr_new_entry_answered(afr_local_t *local, afr_private_t *priv)
 {
     afr_cached_lock_t *cached = local->transaction.new_entry;
+    afr_cached_lock_t *folder = local->transaction.cached;
+    int8_t promise = 0;
     int i = 0;
 
     local->transaction.new_entry = NULL;
     for (i = 0; i < priv->child_count; i++) {
-        if (local->replies[i].valid && local->replies[i].xdata &&
-            dict_get_sizen(local->replies[i].xdata, GF_LOCK_NEW))
-            cached->locked |= 1ULL << i;
+        if (!local->replies[i].valid || !local->replies[i].xdata ||
+            dict_get_int8(local->replies[i].xdata, GF_LOCK_NEW, &promise))
+            continue;
+        cached->locked |= 1ULL << i;
+        if (promise < GF_LINKS_WAIT)
+            folder = NULL;
     }
 
     pthread_mutex_lock(&afr_cached_mutex);
     cached->state = AFR_HELD;
+    cached->folder_since = folder ? folder->since : 0;
     cached->must_go |= local->op_ret < 0 ||
                        cached->locked != AFR_ALL_CHILDREN(priv);
     cached->ctx->cached.used = cached->ctx->cached.created = gf_now_ns();

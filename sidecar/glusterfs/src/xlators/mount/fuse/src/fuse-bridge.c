@@ -3613,17 +3613,19 @@ fuse_open_and_check(fuse_state_t *state)
 {
     xlator_t *top = state->active_subvol;
     call_frame_t *frame = NULL;
+    gf_boolean_t is_own = fuse_opens_own_file(state);
     gf_boolean_t checks = _gf_true;
     uint32_t quiet = 0;
 
     state->is_retry = fuse_retry_opens(state);
-    quiet = fuse_open_needs_quiet(state);
+    quiet = is_own ? 0 : fuse_open_needs_quiet(state);
     if (fuse_checks_first(state, quiet, fuse_open_and_check))
         return;
     state->open.skips_check = quiet && !state->check.quiet &&
                               fuse_open_skips_check(state);
-    checks = !state->open.skips_check && !state->check.quiet;
-    state->open.is_granted = quiet && !checks && fuse_open_is_granted(state);
+    checks = !is_own && !state->open.skips_check && !state->check.quiet;
+    state->open.is_granted = is_own ||
+                             (quiet && !checks && fuse_open_is_granted(state));
     if ((!state->open.is_granted && fuse_set_key(state, GF_OPEN_NOW)) ||
         ((state->flags & O_ACCMODE) != O_RDONLY &&
          fuse_set_key(state, GF_UNLESS_RUNNING)) ||
@@ -3709,7 +3711,8 @@ fuse_open_resume(fuse_state_t *state)
            state->finh->unique, state->loc.path);
 
     if (fuse_is_about_file(state)) {
-        fuse_open_and_check(state);
+        if (!fuse_asks_for_own_file(state, fuse_open_and_check))
+            fuse_open_and_check(state);
         return;
     }
 

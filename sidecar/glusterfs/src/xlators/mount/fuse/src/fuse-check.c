@@ -341,6 +341,20 @@ fuse_open_skips_check(fuse_state_t *state)
     return skips;
 }
 
+/* After fuse_open_needs_quiet(). Whether the file's cached lock would do so. */
+gf_boolean_t
+fuse_open_follows_create(fuse_state_t *state)
+{
+    gf_boolean_t follows = _gf_false;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        follows = gf_now_ns() < node->create_time + JUST_NOW && !node->opens &&
+                  !(state->flags & O_FMODE_EXEC) && fuse_needs_no_check(node);
+    }
+    return follows;
+}
+
 /* The bricks have answered with GF_UNCHANGED. Returns whether that suffices. */
 gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state)
@@ -390,13 +404,15 @@ fuse_open_is_granted(fuse_state_t *state)
 gf_boolean_t
 fuse_open_by_grant(fuse_state_t *state)
 {
+    gf_boolean_t is_own = fuse_opens_own_file(state);
     gf_boolean_t is_granted = _gf_false;
 
-    if (!fuse_lazy_open_begin(state->fd))
+    if (!is_own && !fuse_lazy_open_begin(state->fd, NULL))
         return _gf_false;
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        if ((is_granted = fuse_has_grant(state, node)) && !state->check.quiet)
+        is_granted = is_own || fuse_has_grant(state, node);
+        if (is_granted && !state->check.quiet)
             fuse_confirm(state, node);
     }
     if (!is_granted)

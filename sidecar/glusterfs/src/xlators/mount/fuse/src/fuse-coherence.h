@@ -66,7 +66,11 @@ fuse_folder_is_guarded(uint64_t nodeid);
 
 /* fuse-lazy-opens.c */
 gf_boolean_t
-fuse_lazy_open_begin(fd_t *fd);
+fuse_lazy_open_begin(fd_t *fd, fd_t *creator);
+gf_boolean_t
+fuse_asks_for_own_file(fuse_state_t *state, fuse_resume_fn_t open);
+gf_boolean_t
+fuse_opens_own_file(fuse_state_t *state);
 void
 fuse_lazy_open_end(fd_t *fd);
 void
@@ -199,6 +203,8 @@ uint32_t
 fuse_open_needs_quiet(fuse_state_t *state);
 gf_boolean_t
 fuse_open_skips_check(fuse_state_t *state);
+gf_boolean_t
+fuse_open_follows_create(fuse_state_t *state);
 gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state);
 gf_boolean_t

@@ -78,7 +78,7 @@ server_new_marked(call_frame_t *frame, void *cookie, xlator_t *this,
 {
     server_new_entry_t *entry = cookie;
 
-    if (op_ret >= 0 && !dict_set_int8(entry->xdata, GF_LOCK_NEW, 1))
+    if (op_ret >= 0 && !dict_set_int8(entry->xdata, GF_LOCK_NEW, GF_LINKS_WAIT))
         return server_new_end(frame, entry, this, 0, 0, NULL);
     server_new_lock(frame, entry, F_UNLCK, server_new_end);
     return 0;
