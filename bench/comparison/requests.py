@@ -28,7 +28,7 @@ def listed(kinds: Mapping[str, float]) -> str:
     '6.5 entrylk, 3.04 lookup, 3 create'
     """
     ordered = sorted(kinds, key=lambda kind: -kinds[kind])
-    return ", ".join(f"{round(kinds[kind], 2):g} {kind}" for kind in ordered if kinds[kind] >= NOTABLE)
+    return ", ".join(f"{round(kinds[kind], 2):g} {kind}" for kind in ordered if abs(kinds[kind]) >= NOTABLE)
 
 
 def report(say: Callable[[str], None], choice: Choice) -> None:

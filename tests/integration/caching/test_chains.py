@@ -198,3 +198,15 @@ def test_the_creators_open_sees_what_another_node_has_done(pvc):
         with open(pvc.a / name, "rb", buffering=0, opener=lambda path, _: os.open(path, os.O_DIRECT)) as file:
             (pvc.b / name).unlink()
             assert file.read() == b"text"
+
+
+def test_the_locks_of_changed_attributes_go_together(rig, pvc):
+    names = new_names(FILES)
+    for name in names:
+        (pvc.a / name).touch()
+    kinds = rig.a.rounds(lambda: [(pvc.a / name).chmod(0o600) for name in names], FILES)
+    assert kinds["inodelk"] + kinds.get("release", 0) < 1.7
+    for name in names:  # it would wait for a lock that has stayed
+        (pvc.a / name).chmod(0o640)
+        (pvc.b / name).chmod(0o644)
+    assert {state(copy)[0] for name in names for copy in pvc.copies(name).values()} == {0o644}
