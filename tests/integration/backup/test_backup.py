@@ -10,7 +10,7 @@ from datetime import timedelta
 import pytest
 from gluster_sidecar.operations.backup import catalog, portions
 from gluster_sidecar.operations.backup.cluster import LiveClaim
-from gluster_sidecar.operations.backup.restic import Failed
+from gluster_sidecar.operations.backup.restic import Failed, Restic
 from gluster_sidecar.operations.changes import merge
 
 from tests.files import ODD_NAMES, described, fill
@@ -21,6 +21,8 @@ from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import requests
 
 pytestmark = pytest.mark.lab
+
+FILES = 200
 
 
 @pytest.fixture(scope="module")
@@ -283,12 +285,45 @@ def test_many_small_files_are_restored_in_portions(backups, monkeypatch, room):
     await_alike(restored, backups.described(claim))
 
 
+@pytest.fixture(scope="module")
+def profiled(site):
+    site.claims.pool.gluster(1, "volume", "profile", "data", "start")
+
+
+@pytest.mark.usefixtures("profiled")
+def test_restic_starts_seldom_and_a_restore_creates_its_files_in_batches(site, backups, monkeypatch):
+    def cost(work):
+        started.clear()
+        site.mount()
+        counts = requests(site.claims.pool, work)
+        return [*started], counts
+
+    (claim, files), (new, _) = backups.claim("files"), backups.claim("new", wish="false")
+    for number in range(FILES):
+        (folder := files / str(number % 10)).mkdir(exist_ok=True)
+        (folder / str(number)).write_text(str(number))
+    started, messages = [], Restic.messages
+    monkeypatch.setattr(
+        Restic,
+        "messages",
+        lambda self, *words, **how: started.append(words[0]) or messages(self, *words, **how),
+    )
+    cost(backups.run)
+    commands, counts = cost(backups.run)
+    assert commands == ["snapshots", "backup", "tag", "backup", "forget"]
+    assert sum(counts.values()) < FILES
+    backup = backups.of(claim)[-1]
+    commands, counts = cost(lambda: backups.restore(backup, new))
+    assert commands == ["ls", "restore"]
+    assert counts.get("CREATE", 0) + counts.get("WRITE", 0) < FILES / 20
+
+
+@pytest.mark.usefixtures("profiled")
 def test_a_listing_tells_which_files_have_no_attributes(site, backups):
     claim, files = backups.claim("files")
     for number in range(50):
         (files / str(number)).touch()
     os.setxattr(files / "0", "user.colour", b"blue")
-    site.claims.pool.gluster(1, "volume", "profile", "data", "start")
     top, names = site.volume.root / claim.folder, []
     counts = requests(site.claims.pool, lambda: names.extend(map(os.listxattr, top.iterdir())))
     assert [*filter(None, names)] == [["user.colour"]]

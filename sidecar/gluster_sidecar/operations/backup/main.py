@@ -115,8 +115,7 @@ class Job:
         result.publish(InPod(self._namespace, self._api), self._listing(options))
 
     def _listing(self, options: argparse.Namespace) -> catalog.Listing:
-        (repository := self._repository()).open()
-        backups = repository.backups()
+        backups = (repository := self._repository()).open()
         if options.prefer_own:
             storage = self._cluster.identity()
             own = catalog.newest(each for each in backups if each.storage == storage and each.is_complete)
@@ -138,8 +137,8 @@ class Job:
         words = options.items or operation.own.annotations[ITEMS].split()
         wanted = {title: identity[:ID_LENGTH] for identity, _, title in (it.partition("=") for it in words)}
         targets = [] if options.recovery else operation.targets(wanted)
-        (repository := self._repository()).open()
-        backups, claims = {one.id[:ID_LENGTH]: one for one in repository.backups()}, self._cluster.claims()
+        repository = self._repository()
+        backups, claims = {one.id[:ID_LENGTH]: one for one in repository.open()}, self._cluster.claims()
         items = []
         for title, identity in wanted.items():
             if identity not in backups:

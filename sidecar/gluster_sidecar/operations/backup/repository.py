@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
-import json
+import math
 import os
 import re
-import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -19,16 +17,15 @@ from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from . import catalog
 from .catalog import COMPLETE, INCOMPLETE, OURS, RUNS, Backup
-from .restic import PASSWORD, Crashed, DeletionRefused, Failed, Locked, Restic, Say, Unusable, kind
+from .locks import LOCK_SECONDS, Locks
+from .restic import PASSWORD, Crashed, DeletionRefused, Failed, Restic, Say, Silent, Unusable, kind
 
 T = TypeVar("T")
 
 CONTACT_SECONDS: Final = 60.0
 CONTACT_PATIENCE: Final = 5.0
 """A store that fails from the start is most likely set up wrongly, and somebody waits for the answer."""
-LOCK_SECONDS: Final = 35 * 60.0
-"""restic takes a lock for stale after 30 minutes without a renewal."""
-LOCK_PAUSE: Final = 10.0
+LISTING_SECONDS: Final = 10.0
 READERS: Final = 8
 """Files that are read at once. Each waits for the network most of the time."""
 CHECKED_DATA: Final = "256M"
@@ -38,6 +35,7 @@ MOST_ERRORS: Final = 1000
 MOST_IDS: Final = 500
 """In one command line."""
 XATTRS: Final = ("user.*", "system.posix_acl_*")
+_LIST: Final = ("snapshots", "--no-lock", f"--tag={OURS}")
 _NO_XATTR: Final = re.compile(r"can not obtain extended attribute \S+ for (.*):")
 
 
@@ -57,17 +55,34 @@ class Saved:
     """Its parent, if that has exactly the same names, attributes and contents."""
 
 
+@dataclass(slots=True)
+class _Tally:
+    """The most incomplete snapshots that the repository can have."""
+
+    number: float = math.inf
+
+
 @dataclass(frozen=True, slots=True)
 class Repository:
+    """Each start of restic spends half a second on the password, so none is spent on what is known."""
+
     restic: Restic
     say: Say
     ended: Collection[str] = ()
     """The hosts whose locks are known to be stale."""
     lock_seconds: float = LOCK_SECONDS
+    _incomplete: _Tally = field(default_factory=_Tally, init=False)
 
-    def open(self) -> None:
-        """Raises NoRepository."""
-        self._first_contact("cat", "config", "--no-lock")
+    def open(self) -> list[Backup]:
+        """Like `backups`, as the first contact. Raises NoRepository."""
+        try:
+            said = self._first_contact(*_LIST, seconds=min(LISTING_SECONDS, CONTACT_SECONDS))
+        except Silent:  # a long list is no broken store
+            self._first_contact("cat", "config", "--no-lock", seconds=CONTACT_SECONDS)
+            said = self.restic.run(*_LIST)
+        snapshots = self._parsed(said)
+        self._incomplete.number = sum(not snapshot.is_complete for snapshot in snapshots)
+        return catalog.without_twins(snapshots)
 
     def create(self) -> None:
         password = self.restic.variables.get(PASSWORD, "")
@@ -77,18 +92,22 @@ class Repository:
                 f" shell drops, so it may not open the backups after a disaster: create the Secret again"
                 f" without them"
             )
-        self._first_contact("init")
+        self._first_contact("init", seconds=CONTACT_SECONDS)
+        self._incomplete.number = 0
 
-    def _first_contact(self, *words: str) -> None:
+    def _first_contact(self, *words: str, seconds: float) -> list[Any]:
         hasty = replace(self.restic, patience=min(CONTACT_PATIENCE, self.restic.patience))
-        hasty.run(*words, seconds=CONTACT_SECONDS)
+        return hasty.run(*words, seconds=seconds)
 
     def backups(self) -> list[Backup]:
         """Returns ours, the oldest first."""
         return catalog.without_twins(self._snapshots())
 
     def _snapshots(self, *filters: str) -> list[Backup]:
-        said = self.restic.run("snapshots", "--no-lock", f"--tag={OURS}", *filters)
+        return self._parsed(self.restic.run(*_LIST, *filters))
+
+    def _parsed(self, said: Sequence[Any]) -> list[Backup]:
+        """Takes the messages of a command that prints one list of snapshots."""
         try:
             (snapshots,) = (message for message in said if isinstance(message, list))
             found = sorted(map(catalog.backup_of, snapshots), key=lambda one: one.at)
@@ -113,6 +132,7 @@ class Repository:
 
         def save() -> Saved:
             saved = Saved()
+            self._incomplete.number += 1
             try:
                 for message in self.restic.messages(*words, folder=folder.parent):
                     self._note(message, title, saved)
@@ -156,6 +176,7 @@ class Repository:
             said = [str(refusal)]
         for message in said:
             if kind(message) == "changed":
+                self._incomplete.number -= 1
                 return str(message["new_snapshot_id"])
         # restic saves the complete copy first, and reports it only once it has deleted the original.
         for backup in self._snapshots(*([f"--host={title}"] if title else [])):
@@ -189,16 +210,20 @@ class Repository:
         """Applies the retention, frees the space, and returns the number of backups that have gone."""
         rules = (f"--keep-{period}={number}" for period, number in keep.items())
         said = self._change("forget", "--dry-run", f"--tag={OURS},{COMPLETE}", "--group-by=host", *rules)
-        groups = (group for message in said if isinstance(message, list) for group in message)
+        groups = [group for message in said if isinstance(message, list) for group in message]
         old = {snapshot["id"] for group in groups for snapshot in group["remove"] or ()}
-        backups = catalog.without_twins(snapshots := self._snapshots())
+        complete = [one for group in groups for part in ("keep", "remove") for one in group[part] or ()]
+        lines = (message for message in said if isinstance(message, str))
+        snapshots = self._snapshots() if self._incomplete.number else self._parsed([complete, *lines])
+        backups = catalog.without_twins(snapshots)
         retained = [backup for backup in backups if backup.id not in old]
         old.update(backup.id for backup in catalog.obsolete(retained))
         kept = {backup.id for backup in backups if backup.id not in old or is_needed(backup)}
         expired = [snapshot.id for snapshot in snapshots if snapshot.id not in kept]
         for first in range(0, len(expired), MOST_IDS):
             self._change("forget", *expired[first : first + MOST_IDS])
-        self._change("prune")
+        if expired:
+            self._change("prune")
         return sum(backup.id not in kept and backup.claim.title != RUNS for backup in backups)
 
     def check(self) -> None:
@@ -279,38 +304,7 @@ class Repository:
         return self._unlocked(lambda: self.restic.run(*words))
 
     def _unlocked(self, command: Callable[[], T]) -> T:
-        """Runs the command. Removes stale locks that keep it from running, and waits for the others."""
-        end, attempts = time.monotonic() + self.lock_seconds, 0
-        while True:
-            try:
-                return command()
-            except Locked as locked:
-                attempts += 1
-                if attempts == 2:
-                    self.say(f"Waiting: {locked}")
-                if attempts > 1 and time.monotonic() > end:
-                    raise Locked(f"{locked}; end that program, or run `restic unlock --remove-all`") from None
-                time.sleep(LOCK_PAUSE if attempts > 1 else 0)
-                self._remove_stale_locks()
-
-    def _remove_stale_locks(self) -> None:
-        before = self._locks()
-        self.restic.run("unlock")
-        hosts = set(map(self._holder, left := self._locks()))
-        if hosts and hosts <= set(self.ended):
-            self.restic.run("unlock", "--remove-all")
-            self.say(f"Removed the stale lock of {', '.join(sorted(hosts))}")
-        elif before - left:
-            self.say("Removed a lock that had not been renewed for 30 minutes")
-
-    def _locks(self) -> set[str]:
-        return {line for line in self.restic.run("list", "locks", "--no-lock") if isinstance(line, str)}
-
-    def _holder(self, lock: str) -> str:
-        """Returns the host of a lock; empty if it has gone meanwhile."""
-        with contextlib.suppress(Failed, *MALFORMED_OBJECT_ERRORS):
-            return str(json.loads("".join(self.restic.run("cat", "lock", lock, "--no-lock")))["hostname"])
-        return ""
+        return Locks(self.restic, self.say, self.ended, self.lock_seconds).run(command)
 
 
 def _is_unchanged(summary: Mapping[str, Any]) -> bool:

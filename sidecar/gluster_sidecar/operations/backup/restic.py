@@ -58,6 +58,10 @@ class NoRepository(Unusable):
     """The store answers, and has no repository there."""
 
 
+class Silent(Unusable):
+    """The command has not ended in time, and the store has reported no error."""
+
+
 class Locked(Unusable):
     """The repository has a lock that rules this command out."""
 
@@ -114,7 +118,11 @@ class Restic:
             try:
                 for line in _lines(process):
                     if give_up is not None and time.monotonic() > give_up:
-                        raise self._unusable(retried or "it does not answer")
+                        raise (
+                            self._unusable(retried)
+                            if retried
+                            else self._unusable("it does not answer", Silent)
+                        )
                     if refusal := _REFUSED_DELETION.fullmatch(line):
                         raise self._refused(*refusal.groups())
                     if retry := _RETRY.fullmatch(line):
@@ -203,8 +211,8 @@ class Restic:
             f" backup.appendOnly true` and `pulumi up`; otherwise {allow}"
         )
 
-    def _unusable(self, why: str) -> Unusable:
-        return Unusable(
+    def _unusable(self, why: str, error: type[Unusable] = Unusable) -> Unusable:
+        return error(
             f"the repository {self.settings.repository} cannot be used: {self.hide(why)[:300].rstrip('.')};"
             f" check its address, that the bucket exists and has room, and the keys in Secret"
             f" {self.settings.secret}"

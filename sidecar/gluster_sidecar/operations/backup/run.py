@@ -164,7 +164,7 @@ class Run:
         """Returns the backups. A new, empty storage must not bury those that are yet to be restored."""
         where = self.repository.restic.settings.repository
         try:
-            self.repository.open()
+            backups = self.repository.open()
         except NoRepository:
             if had_repository and not self.request.take_over:
                 raise Failed(
@@ -173,7 +173,7 @@ class Run:
                 ) from None
             self.repository.create()
             self.repository.say(f"Created the repository {where}. Keep its password outside of this cluster")
-        backups = self.repository.backups()
+            return []
         if backups and backups[-1].storage != storage and not self.request.take_over:
             raise Failed(
                 f"another storage cluster has backed up into {where}, last on {backups[-1].at:%Y-%m-%d}: give"

@@ -95,9 +95,7 @@ class Site:
                 action()
             yield claim.folder
 
-        repository = Mock(
-            save=save, backups=list, say=self.lines.append, restic=Mock(settings=BackupSettings())
-        )
+        repository = Mock(save=save, open=list, say=self.lines.append, restic=Mock(settings=BackupSettings()))
         repository.confirm.return_value, repository.expire.return_value = "id", 0
         try:
             with patch.object(instant, "checked", unchanged):

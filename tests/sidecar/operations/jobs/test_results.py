@@ -94,7 +94,7 @@ def cron_job():
 def kube(monkeypatch, tmp_path, cron_job):
     kube = Kubernetes(monkeypatch, tmp_path)
     kube.apply("cronjobs", kube.namespace, BACKUP, {"spec": cron_job})
-    repository = SimpleNamespace(open=lambda: None, backups=lambda: kube.backups)
+    repository = SimpleNamespace(open=lambda: kube.backups)
     monkeypatch.setattr(backup_job.Job, "_repository", lambda _: repository)
     monkeypatch.setattr(backup_job.Cluster, "claims", lambda _: [])
     monkeypatch.setattr(client.Api, "in_cluster", lambda _: Api(kube.request))

@@ -196,7 +196,7 @@ class Site:
 
     def _list(self, *words):
         self.reach("list")
-        repository = SimpleNamespace(open=lambda: None, backups=lambda: self.backups)
+        repository = SimpleNamespace(open=lambda: self.backups)
         lister = SimpleNamespace(
             _repository=lambda: repository, _cluster=SimpleNamespace(identity=lambda: "ours", claims=list)
         )
