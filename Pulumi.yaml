@@ -153,8 +153,9 @@ config:
       and zone.
   fileSystem:
     type: string
-    default: ext4
-    description: 'File system of a new disk: `ext4` or `xfs`.'
+    default: ''
+    description: 'File system of Google''s disks: `xfs` or `ext4`. Empty means the one that the cluster
+      was made with, and `xfs` for a new cluster.'
   protectDisks:
     default: true
     description: Refuses to delete storage nodes and their disks. Before a shrink or a destroy, turn it

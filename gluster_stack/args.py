@@ -126,8 +126,9 @@ class GlusterClusterArgs:
     """Labels of the disks at Google, in addition to the stack's own."""
     disk_prefix: str = layout.DISK_PREFIX
     """Storage node 1's disk is `<disk_prefix>-node-1-disk`, which must be unique in project and zone."""
-    file_system: str = "ext4"
-    """File system of a new disk: `ext4` or `xfs`."""
+    file_system: str = ""
+    """File system of Google's disks: `xfs` or `ext4`. Empty means the one that the cluster was made with, and
+    `xfs` for a new cluster."""
     protect_disks: bool = True
     """Refuses to delete storage nodes and their disks. Before a shrink or a destroy, turn it off and run
     `pulumi up`."""

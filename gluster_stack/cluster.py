@@ -101,7 +101,7 @@ class GlusterCluster(pulumi.ComponentResource):
         self.kubernetes = provider
         root = pulumi.ResourceOptions(parent=self, provider=provider)
         within = depending(root, *declare_namespace(name, args, root))
-        foundation = declare_immutable_settings(name, args, title, say, within)
+        foundation, file_system = declare_immutable_settings(name, args, title, say, within)
         child = depending(root, foundation)
         shared = (
             *declare_access(name, args, child),
@@ -115,7 +115,7 @@ class GlusterCluster(pulumi.ComponentResource):
         guard = declare_guard(name, args, child)
         clients = declare_client_entry(name, args, child)
         storage = disks.select_backend(args).declare_disks(
-            name, args, usable := on_ipv4(clients[0], foundation), child
+            name, args, usable := on_ipv4(clients[0], foundation), file_system, child
         )
         mark = mark_of(args)
         # Nodes are components, so they take `providers`. Their children inherit the protection.

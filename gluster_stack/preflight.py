@@ -20,6 +20,11 @@ from gluster_stack.values.outputs import known_part
 
 TITLE: Final = "the Kubernetes cluster cannot run this storage:"
 OVERRIDE: Final = "If an autoscaler or this program provides what is missing, set checkCluster to false."
+EXT4: Final = (
+    "the StorageClass {name} formats its disks with ext4, so a clone and a PVC's first snapshot copy every"
+    " byte, and take that time and space. On xfs they share the blocks. To get that, choose a class with the"
+    f" parameter `{disk_classes.FILE_SYSTEM_PARAMETER}: xfs` now, because storageClass cannot change later"
+)
 NAMED_CLASSES: Final = 8
 
 
@@ -57,6 +62,8 @@ def _storage_class(api: StackApi, args: GlusterClusterArgs, deployed: Sequence[O
     classes = {item["metadata"]["name"]: item for item in api.items(f"{disk_classes.API}/storageclasses", {})}
     if chosen := classes.get(args.storage_class):
         yield from _too_small(args, added, chosen)
+        if not deployed and disk_classes.makes_ext4(chosen):
+            pulumi.warn(EXT4.format(name=args.storage_class))
         if driver := disk_classes.missing_driver(chosen, lambda path: api.items(path, {})):
             yield (
                 f'storageClass is "{args.storage_class}": its CSI driver {driver} is not installed;'

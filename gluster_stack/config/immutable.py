@@ -4,6 +4,9 @@ A Pulumi program cannot see the settings of its last run. So the first `up` writ
 later runs ignore changes to its data. They get the original values back, even in a preview. The other
 resources depend on the comparison, so nothing is created, changed or deleted if it fails. The disks also
 ignore such changes, in case the ConfigMap is lost.
+
+The file system is also kept in Pulumi's state. It need not be set, and a move to another Kubernetes cluster
+takes the disks along, but not the ConfigMap.
 """
 
 from __future__ import annotations
@@ -45,12 +48,14 @@ EARLIER: Final[Mapping[str, str]] = {
     "create_namespace": "false",
 }
 """The implied values of fields that earlier releases did not record."""
+NEW_FILE_SYSTEM: Final = "xfs"
 
 
 def kept(args: GlusterClusterArgs) -> dict[str, Any]:
     """Returns the fields of `KEPT` as strings. The project may be an Output."""
     values: dict[str, Any] = {name: getattr(args, name) for name in KEPT}
     values["zones"] = list(args.zones if args.storage_class else args.zone_names())
+    values["file_system"] = args.file_system or NEW_FILE_SYSTEM
     if args.storage_class:
         values["project"] = ""  # regardless of how Google's provider is configured
     return {
@@ -71,6 +76,8 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
         before = {**EARLIER, **before}
     found = []
     different = [name for name, text in kept(args).items() if before.get(name, text) != text]
+    if not args.file_system:
+        different = [name for name in different if name != "file_system"]
     if is_raised(before, args):
         different = [name for name in different if name not in ("replication", "arbiter")]
     if "namespace" in different and args.namespace == OWN_NAMESPACE:  # the default implies the other
@@ -88,8 +95,8 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
 
 def declare_immutable_settings(
     name: str, args: GlusterClusterArgs, title: str, say: Say, opts: pulumi.ResourceOptions
-) -> pulumi.Output[pulumi.Resource]:
-    """Returns a dependency that fails if an immutable setting has changed."""
+) -> tuple[pulumi.Output[pulumi.Resource], pulumi.Output[str]]:
+    """Returns a dependency that fails if an immutable setting has changed, and the disks' file system."""
     first = core.ConfigMap(
         f"{name}-foundation",
         metadata=own_metadata(args, FOUNDATION),
@@ -97,8 +104,21 @@ def declare_immutable_settings(
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["data", "metadata"])),
     )
 
-    def compare(before: Mapping[str, str] | None, project: str) -> pulumi.Resource:
-        refuse(title, changed(before or {}, replace(args, project=project)), say)
+    recorded = first.data.apply(lambda before: _file_system(before, args))
+    own = pulumi.ResourceOptions(parent=opts.parent)
+    file_system: pulumi.Output[str] = pulumi.Stash(f"{name}-file-system", input=recorded, opts=own).output
+
+    def compare(before: Mapping[str, str] | None, project: str, formatted: str) -> pulumi.Resource:
+        made_with = {**before, "file_system": formatted} if before else {}
+        refuse(title, changed(made_with, replace(args, project=project)), say)
         return first
 
-    return pulumi.Output.all(first.data, args.project).apply(lambda known: compare(*known))
+    known = pulumi.Output.all(first.data, args.project, file_system)
+    return known.apply(lambda values: compare(*values)), file_system
+
+
+def _file_system(before: Mapping[str, str] | None, args: GlusterClusterArgs) -> str:
+    """A cluster that has not recorded it has the default of its time."""
+    if not before:
+        return args.file_system or NEW_FILE_SYSTEM
+    return before.get("file_system") or args.file_system or "ext4"

@@ -212,7 +212,7 @@ def _as_variable(value: object) -> str:
 
 _OWN: Final[Mapping[str, Check]] = {
     **{name: validators.one_of(choices) for name, choices in spelling.CHOICES.items()},
-    "encryption": lambda text: validators.one_of(spelling.CHOICES["encryption"])(text) if text else None,
+    **{name: validators.empty_or_one_of(spelling.CHOICES[name]) for name in ("encryption", "file_system")},
     "storage_class": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a StorageClass"),
     "node_count": between(2, MAX_NODES),
     "spare_count": between(0, MAX_NODES),

@@ -19,8 +19,7 @@ from gluster_stack.args import MAX_NODES, GlusterClusterArgs
 from gluster_stack.disks.interface import Disk
 from gluster_stack.disks.snapshots import attach_schedule, declare_schedule
 from gluster_stack.values.problems import ANY_VALUE, Problem
-from gluster_stack.values.spelling import CHOICES
-from gluster_stack.values.validators import Check, between, each, format_value, like, one_of
+from gluster_stack.values.validators import Check, between, each, format_value, like
 
 DRIVER: Final = disk_classes.GOOGLE
 ZONE_KEY: Final = "topology.gke.io/zone"
@@ -46,7 +45,6 @@ SMALLEST_GB: Final = 10
 LARGEST_GB: Final = 65_536
 """Google's limits of a persistent disk."""
 LONGEST_NAME: Final = 63
-FILE_SYSTEMS: Final = CHOICES["file_system"]
 CLUSTER_LABEL: Final = "gluster-cluster"
 NODE_LABEL: Final = "gluster-node"
 _LABEL_KEY: Final = re.compile(r"[a-z][a-z0-9_-]{0,62}")
@@ -97,7 +95,6 @@ CHECKS: Final[Mapping[str, Check]] = {
     "disk_key": like(_KEY, "a key of Cloud KMS, projects/P/locations/L/keyRings/R/cryptoKeys/K"),
     "disk_labels": _labels,
     "disk_prefix": _disk_prefix,
-    "file_system": one_of(FILE_SYSTEMS),
     "snapshot_hours": between(0, 24),
 }
 
@@ -122,6 +119,7 @@ class GoogleDisks:
     args: GlusterClusterArgs
     foundation: pulumi.Input[pulumi.Resource]
     """The dependency of all resources. It fails if an immutable setting has changed."""
+    file_system: pulumi.Input[str]
     storage_class: storage.StorageClass
     schedule: gcp.compute.ResourcePolicy | None
     """The snapshot schedule."""
@@ -200,15 +198,16 @@ class GoogleDisks:
                     name=node.name,
                 ),
                 csi=core.CSIPersistentVolumeSourceArgs(
-                    driver=DRIVER, volume_handle=handle, fs_type=args.file_system
+                    driver=DRIVER, volume_handle=handle, fs_type=self.file_system
                 ),
                 node_affinity=_in_zone(node.zone),
             ),
             opts=pulumi.ResourceOptions(
                 parent=parent,
                 # The resizer sets the capacity once the disk has grown. If we set it first, the resizer would
-                # find nothing to do, and the file system would stay small.
-                ignore_changes=["spec.capacity", *layout.app_label_paths()],
+                # find nothing to do, and the file system would stay small. A disk keeps its file system, even
+                # if the record of that is lost.
+                ignore_changes=["spec.capacity", "spec.csi.fsType", *layout.app_label_paths()],
             ),
         )
 
@@ -217,12 +216,17 @@ def declare_disks(
     name: str,
     args: GlusterClusterArgs,
     foundation: pulumi.Input[pulumi.Resource],
+    file_system: pulumi.Input[str],
     opts: pulumi.ResourceOptions,
 ) -> GoogleDisks:
     # `opts` has the Kubernetes provider, which Google's resources cannot use.
     own = pulumi.ResourceOptions(parent=opts.parent, depends_on=[foundation])
     return GoogleDisks(
-        args, foundation, _declare_storage_class(name, args, opts), declare_schedule(name, args, own)
+        args,
+        foundation,
+        file_system,
+        _declare_storage_class(name, args, opts),
+        declare_schedule(name, args, own),
     )
 
 

@@ -59,6 +59,7 @@ class DiskBackend(Protocol):
         name: str,
         args: GlusterClusterArgs,
         foundation: pulumi.Input[pulumi.Resource],
+        file_system: pulumi.Input[str],
         opts: pulumi.ResourceOptions,
     ) -> Disks:
         """`opts` are the options for Kubernetes objects. All resources must depend on `foundation`."""

@@ -43,7 +43,8 @@ def together(args: GlusterClusterArgs, wrong: Collection[str]) -> Iterator[Probl
     if "storage_class" in wrong:
         return
     for name in OF_OTHERS:
-        if getattr(args, name) != default(name):
+        is_former_default = (name, getattr(args, name)) == ("file_system", "ext4")  # in a copied Pulumi.yaml
+        if getattr(args, name) != default(name) and not is_former_default:
             why = f"is not used with storageClass: the class {args.storage_class} says what the disks are"
             yield Problem(name, getattr(args, name), why, default(name))
 
@@ -63,6 +64,7 @@ def declare_disks(
     name: str,
     args: GlusterClusterArgs,
     foundation: pulumi.Input[pulumi.Resource],
+    file_system: pulumi.Input[str],
     opts: pulumi.ResourceOptions,
 ) -> ProvidedDisks:
     return ProvidedDisks(args.storage_class)

@@ -64,6 +64,10 @@ def one_of(choices: Sequence[str]) -> Check:
     return lambda value: None if value in choices else f"must be {' or '.join(choices)}"
 
 
+def empty_or_one_of(choices: Sequence[str]) -> Check:
+    return lambda value: one_of(choices)(value) if value else None
+
+
 def each(pattern: str, what: str) -> Check:
     def check(value: Any) -> str | None:
         for item in value:

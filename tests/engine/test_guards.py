@@ -20,7 +20,7 @@ OTHER = {
     "brickName": "bricks",
     "clusterDomain": "example.internal",
     "diskPrefix": "files",
-    "fileSystem": "xfs",
+    "fileSystem": "ext4",
 }
 """Non-default values for the settings that the first `up` fixes. The copies may still be raised."""
 

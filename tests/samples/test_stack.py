@@ -1,5 +1,6 @@
 """Today's program takes over Pulumi's state and the Kubernetes objects of every release."""
 
+import json
 import shutil
 
 import pytest
@@ -28,10 +29,24 @@ def test_up_keeps_every_disk_of_a_release(release, plane, installed, tmp_path):
         found = project.everything()
         return {name: found[name] for name in found if name.startswith(HOLD_DATA)} | project.disks()
 
-    before = identities()
+    def volumes():
+        listed = json.loads(plane.kubectl("get", "pv", "-ojson"))["items"]
+        own = (one for one in listed if one["spec"]["claimRef"]["namespace"] == project.namespace)
+        return {one["metadata"]["uid"]: kind for one in own if (kind := one["spec"]["csi"].get("fsType"))}
+
+    before, formatted = identities(), volumes()
     assert len(project.disks()) == (3 if release in BEFORE_WITNESSES else 4)
     with project.agent():
         # The state may name the cluster of its recording, so the stack is moved on purpose.
         project.go("--replace", "**::kubernetes-cluster", "--run-program").ok()
         assert before.items() <= identities().items()
+        assert formatted.items() <= volumes().items()
+        assert set(volumes().values()) == {"ext4"}, "also a new witness's"
         project.unchanged()
+        if release == "0.5.0":
+            # As after a move to another Kubernetes cluster, only Pulumi's state knows the file system.
+            plane.kubectl("delete", "configmap", "gluster-foundation", "-n", project.namespace)
+            project.configure(spareCount=2)
+            project.go("--refresh").ok()
+            assert formatted.items() < volumes().items()
+            assert set(volumes().values()) == {"ext4"}

@@ -165,7 +165,8 @@ class _World(mocks.Mocks):
     """Mocks that accept every resource and return the outputs that the programs read."""
 
     def new_resource(self, args: mocks.MockResourceArgs) -> tuple[str | None, dict[str, Any]]:
-        return f"{args.name}-id", {**args.inputs, **ANSWERS.get(args.typ, {})}
+        stashed = {"output": args.inputs.get("input")} if args.typ == "pulumi:index:Stash" else {}
+        return f"{args.name}-id", {**args.inputs, **stashed, **ANSWERS.get(args.typ, {})}
 
     def call(self, args: mocks.MockCallArgs) -> tuple[dict[str, Any], list[tuple[str, str]] | None]:
         return {}, None

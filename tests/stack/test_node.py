@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib.util
 import re
+from dataclasses import replace
 from functools import cache
 from typing import Any
 
@@ -190,6 +191,7 @@ def test_a_changed_immutable_setting_is_reported(name: str) -> None:
     first = arguments(
         **{**ODD, name: getattr(arguments(namespace="default"), name)} if name != "project" else ODD
     )
+    first = replace(first, file_system="ext4") if name == "file_system" else first
     other = arguments(**{**ODD, "project": "another-project"} if name == "project" else ODD)
     before = {**kept(first), "zones": kept(other)["zones"]} if name != "zones" else kept(first)
     (problem,) = changed(before, other)
@@ -199,6 +201,11 @@ def test_a_changed_immutable_setting_is_reported(name: str) -> None:
     without = {key: value for key, value in before.items() if key != name}
     # An earlier release did not record this setting.
     assert [p.field for p in changed(without, other)] == ([name] if name in EARLIER else [])
+
+
+def test_new_disks_get_xfs_and_a_cluster_with_ext4_need_not_say_so():
+    assert record().manifest(VOLUME, "gluster-gluster-1")["spec"]["csi"]["fsType"] == "xfs"
+    assert changed(kept(arguments(file_system="ext4")), arguments()) == []
 
 
 def test_a_single_zone_can_be_set_in_two_ways() -> None:

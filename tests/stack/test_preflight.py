@@ -90,6 +90,15 @@ def test_a_class_of_disks_that_cannot_grow_gets_a_warning(cluster, provisioner, 
 
 
 @pytest.mark.parametrize(
+    ("parameters", "is_warned"),
+    [({}, True), ({"csi.storage.k8s.io/fstype": "xfs"}, False), ({"fsType": "EXT4"}, True)],
+)
+def test_a_new_storage_learns_what_ext4_costs(cluster, parameters, is_warned):
+    offer(cluster, AWS, AWS, parameters=parameters)
+    assert any("copy every byte" in warning for warning in preview().warnings) is is_warned
+
+
+@pytest.mark.parametrize(
     ("driver", "parameters", "key", "needed"),
     [
         (GOOGLE, {"type": "hyperdisk-balanced", "provisioned-iops-on-create": "7000"}, "witnessSizeGb", 14),

@@ -13,6 +13,7 @@ AWS: Final = "ebs.csi.aws.com"
 AWS_AUTO_MODE: Final = "ebs.csi.eks.amazonaws.com"
 AZURE: Final = "disk.csi.azure.com"
 OPENSTACK: Final = "cinder.csi.openstack.org"
+FILE_SYSTEM_PARAMETER: Final = "csi.storage.k8s.io/fstype"
 _IN_TREE: Final = {
     "kubernetes.io/aws-ebs": AWS,
     "kubernetes.io/azure-disk": AZURE,
@@ -77,9 +78,25 @@ def missing_driver(storage_class: Object, items: Callable[[str], Sequence[Object
     return "" if any(driver_of_volume(volume) != driver for volume in of_class) else driver
 
 
+def makes_ext4(storage_class: Object) -> bool:
+    """Whether the class names ext4, or names nothing and has a driver that is known to default to it.
+
+    >>> [makes_ext4({"provisioner": name}) for name in (GOOGLE, "rancher.io/local-path")]
+    [True, False]
+    """
+    given = _parameters(storage_class)
+    if named := given.get(FILE_SYSTEM_PARAMETER) or given.get("fstype"):
+        return named == "ext4"
+    return csi_driver(storage_class) in (GOOGLE, AWS, AWS_AUTO_MODE, AZURE, OPENSTACK)
+
+
+def _parameters(storage_class: Object) -> dict[str, str]:
+    return {key.lower(): value.lower() for key, value in (storage_class.get("parameters") or {}).items()}
+
+
 def smallest_gb(storage_class: Object) -> int:
     """Returns the size of the smallest disk that the class can provide, or 0 if no limit is known."""
-    given = {key.lower(): value.lower() for key, value in (storage_class.get("parameters") or {}).items()}
+    given = _parameters(storage_class)
     disk_type, iops = given.get("type", ""), given.get("provisioned-iops-on-create", "")
     size = _SMALLEST_GB.get(csi_driver(storage_class), {}).get(disk_type, 0)
     if disk_type in _IOPS_PER_GB and iops.isdecimal():
