@@ -17,7 +17,8 @@ _OFF: Final = ("off", "none", "false", "no", "never", "disabled", "0")
 _MONDAY: Final = datetime(2001, 1, 1, tzinfo=UTC)
 _NAME: Final = rf"(?:keep[-_ ]?)?({'|'.join(PERIODS)})"
 _RULE: Final = re.compile(rf" *(?:{_NAME} *[=: ] *([0-9]{{1,9}})|([0-9]{{1,9}})[ x]*{_NAME})(?: *[,;]| |$) *")
-_DECORATION: Final = re.compile("""[\\s"'{}\u2018\u2019\u201c\u201d\ufeff]+""")
+_DECORATION: Final = re.compile("""(?:#.*|^---|[\\s"'{}\u2018\u2019\u201c\u201d\ufeff])+""")
+"""What YAML, JSON and editors put around the words."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -110,6 +110,7 @@ def cluster(monkeypatch):
         ),
         *('{"hourly": 24, "daily": "7"}', "keepHourly=24 keep-daily=07 weekly=0", "24x hourly 7x daily"),
         *("\u201chourly=24,\u00a0daily=7\u201d", "hourly 24 daily 7", "\ufeffhourly=24\tdaily=7"),
+        "---\n# weekly: 4\nhourly: 24  # a day\ndaily: 7\n",
     ],
 )
 def test_a_schedule_as_people_type_it(text):
