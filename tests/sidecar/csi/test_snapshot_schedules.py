@@ -4,6 +4,7 @@ import copy
 import itertools
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from unittest.mock import Mock, patch
 
 import pytest
 from gluster_sidecar.claims.provisioner import GOES_ON
@@ -18,6 +19,7 @@ from gluster_sidecar.csi.controller.schedules.room import Headroom
 from gluster_sidecar.csi.controller.schedules.scheduler import MOST_RUNNING, Observation, Scheduler
 from gluster_sidecar.csi.controller.schedules.snapshots import ScheduledSnapshots, name_for
 from gluster_sidecar.csi.controller.schedules.troubles import Reason, Troubles
+from gluster_sidecar.csi.controller.self_service import SelfService
 from gluster_sidecar.csi.controller.wishes import Wishes
 from gluster_sidecar.errors import ApiError, Conflict
 
@@ -310,6 +312,21 @@ def test_a_schedule_pauses_then_gives_up_its_oldest_and_at_last_its_newest(clust
     assert (cluster.hours(), cluster.reasons()[1:]) == ([], 3 * [Reason.REMOVED])
 
 
+def test_a_new_leader_awaits_its_first_measurement_and_an_old_one_still_pauses(cluster):
+    cluster.claim("hourly=9")
+    cluster.run(2 * HOUR)
+    cluster.elect()
+    known = Mock(volumes=lambda: cluster.claims, wishes=lambda: cluster.claims, needed_snapshots=set)
+    provisioner = Mock(clock=lambda: cluster.now, store=Mock(all=list))
+    tasks = SelfService(known, provisioner, cluster.scheduler, None, dict)
+    tasks.follow_schedules()
+    with patch.object(Headroom, "measure", return_value=Headroom((Room(100, 1),))):
+        tasks.measure()
+    cluster.now += MINUTE
+    tasks.follow_schedules()
+    assert (cluster.hours(), cluster.reasons()) == ([0, 1], [Reason.PAUSED])
+
+
 def test_a_first_snapshot_that_would_fill_the_disks_is_not_begun(cluster):
     cluster.claim("daily=1")
     cluster.used = {"pvc-1": 40}
@@ -327,15 +344,14 @@ def test_a_snapshot_from_a_clock_that_was_ahead_stops_and_displaces_nothing(clus
     assert cluster.hours() == [2, 9 * 24]
 
 
-@pytest.mark.slow
 def test_a_thousand_pvcs_take_turns_and_a_namespace_that_refuses_holds_up_no_other(cluster):
     cluster.refused = "locked"
     for number in range(1010):
         cluster.claim("hourly=1", f"pvc-{number}", f"files-{number}", "locked" if number < 10 else "shop")
-    while len(cluster.created) < 1000:
-        before = len(cluster.created)
-        cluster.round()
-        cluster.run(step := timedelta(seconds=9), step)
-        assert len(cluster.created) - before <= MOST_RUNNING or not before
-        assert cluster.now < MONDAY + HOUR
-    assert (len(cluster.items), cluster.reasons()) == (1000, 10 * [Reason.FAILED])
+    cluster.error = GOES_ON
+    cluster.run(MINUTE, timedelta(seconds=6))
+    assert len(cluster.created) == MOST_RUNNING, "the others wait for these"
+    cluster.error = ""
+    cluster.run(MINUTE, timedelta(seconds=6))
+    assert len(cluster.created) == 10 * MOST_RUNNING, "that is 1,620 an hour"
+    assert cluster.reasons() == 10 * [Reason.FAILED]

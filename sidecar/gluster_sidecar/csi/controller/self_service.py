@@ -46,8 +46,7 @@ class SelfService:
             {record.id: record for record in self.provisioner.store.all()},
         )
         at, headroom = self._measured or (now, None)
-        fresh = headroom if now - at < STALE else None
-        self.scheduler.round(Observation(claims, volumes, needed, records, fresh, now))
+        self.scheduler.round(Observation(claims, volumes, needed, records, headroom, now, now - at >= STALE))
 
     def answer_questions(self) -> None:
         """A cluster without the CRDs has no snapshots, and that is an answer too."""

@@ -56,7 +56,10 @@ class Observation:
     """The titles of the snapshots that a PVC shows, or is being filled from."""
     records: Mapping[str, Record]
     headroom: Headroom | None
+    """The last that was measured."""
     now: datetime
+    is_stale: bool = False
+    """Whether that is too old to delete anything for it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,7 +200,8 @@ class Scheduler:
         if seen.now >= max(due + OVERDUE, watched + PATIENCE):
             late = f"the snapshot that was due at {due:%Y-%m-%d %H:%M} UTC is not ready"
             self.troubles.add(claim, Reason.OVERDUE, f"{late}: see `kubectl describe volumesnapshots`")
-        return None if series.is_busy else due
+        is_unmeasured = seen.headroom is None and seen.now < watched + PATIENCE
+        return None if series.is_busy or is_unmeasured else due
 
     def _take(self, seen: Observation, series: _Series) -> bool:
         claim = series.claim
@@ -218,7 +222,8 @@ class Scheduler:
         """Deletes a few of the oldest, and then waits to see what that frees."""
         headroom = seen.headroom
         is_freeing = any(one.deleted and seen.now - one.deleted < PATIENCE for one in known)
-        if not headroom or headroom.is_freeing or is_freeing or seen.now < (self._gives_way_at or seen.now):
+        must_wait = is_freeing or seen.is_stale or seen.now < (self._gives_way_at or seen.now)
+        if not headroom or headroom.is_freeing or must_wait:
             return
         free = {series.volume: headroom.free_share(series.volume) for series in running}
 
