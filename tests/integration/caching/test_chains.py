@@ -128,9 +128,11 @@ def test_a_close_reports_deferred_writes_that_the_disks_refuse(pvc):
     for name in new_names(3):
         file = os.open(pvc.a / name, os.O_WRONLY | os.O_CREAT)
         with immutable(pvc.copies(name).values()):
-            os.write(file, b"text")
+            free = os.statvfs(pvc.a).f_bfree
+            os.write(file, bytes(100 << 10))
             with pytest.raises(OSError, match=r"not permitted|not connected|Input/output"):
                 os.close(file)
+        assert os.statvfs(pvc.a).f_bfree >= free
         (pvc.a / name).unlink()
 
 

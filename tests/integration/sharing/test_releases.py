@@ -60,6 +60,16 @@ def test_the_old_name_of_a_folder_is_gone(start, renamer, reader):
             b.call("listdir", "staging")
 
 
+def test_an_old_brick_gets_the_calls_that_a_new_one_gets_in_chains(pool, start):
+    a, names = start(0), [str(number) for number in range(20)]
+    a.each([("unpack", name, ("fsync", None), ("close", None)) for name in names])
+    for node in (OLD_NODE, NEW_NODE):
+        copies = [pool.files(node) / "data/brick" / start.name / name for name in names]
+        assert {(copy.read_text(), copy.stat().st_uid, copy.stat().st_mtime) for copy in copies} == {
+            ("text", 30, 2000)
+        }
+
+
 def test_a_new_client_sees_what_an_old_one_has_closed(start):
     new, old = start(0), start(2)
     for number in range(10):
