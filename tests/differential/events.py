@@ -23,6 +23,8 @@ from tests.simulation.pool import host
 
 KINDS = ("frozen", "crash", "snapshot", "hand-over", "option", "brick", "resize", "resize")
 """One round. A resize is a growth of one replica set to two, or a shrink of two to one."""
+KINDS_AT_HOME = ("frozen", "crash", "hand-over", "option", "brick", "release", "release")
+"""For claims with a home."""
 OPTIONS = (
     PROFILES["small-files"],
     DURABILITY["acknowledged"],
@@ -123,6 +125,7 @@ class Maintenance:
         actions = {
             "growth": partial(self.grow, record),
             "shrink": partial(self.shrink, record),
+            "release": partial(self.release, record),
             "brick": self.restart_brick,
             "option": self.change_option,
             "hand-over": partial(self.hand_over, holders),
@@ -139,6 +142,16 @@ class Maintenance:
             event.say("the rebalance starts")
             self._move_slowly(record, event, REBALANCE, "force")  # or a file would stay on the emptier disk
         self._end(event, "growths")
+
+    def release(self, record, event):
+        event.await_steps()
+        event.say("the home is released")
+        self.claims.release(record)
+        event.await_steps()
+        with self._counting_moves(record):
+            event.say("the rebalance starts")
+            self._move_slowly(record, event, REBALANCE, "force")
+        self._end(event, "releases")
 
     def shrink(self, record, event):
         removal = ("volume", "remove-brick", "data", *self._second_set())

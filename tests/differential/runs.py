@@ -22,7 +22,7 @@ from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.holder.targets import client_options
 
 from tests.differential.comparison import ROOT, Comparison, Side, kept_by_snapshot
-from tests.differential.events import KINDS, Event, Maintenance, frozen
+from tests.differential.events import KINDS, KINDS_AT_HOME, Event, Maintenance, frozen
 from tests.differential.sequences import Sequence
 from tests.integration.bare import await_bricks
 from tests.integration.claims.provisioned import MIB, A, mount_for
@@ -232,7 +232,8 @@ def differences(claims, machines, local_folder, sequences):
 def differences_beside_events(claims, first_seed, kinds=KINDS, is_enough=None):
     """Each seed has each of the `kinds` once. `is_enough` gets the run after each seed."""
     if chosen := os.environ.get("DIFFERENTIAL_EVENTS"):
-        kinds = chosen.split(",")
-        assert set(kinds) <= set(KINDS), f"DIFFERENTIAL_EVENTS is {chosen}, but the kinds are {KINDS}"
+        kinds = [kind for kind in chosen.split(",") if kind in (KINDS_AT_HOME if claims.has_homes else KINDS)]
+        known = {*KINDS, *KINDS_AT_HOME}
+        assert set(chosen.split(",")) <= known, f"DIFFERENTIAL_EVENTS is {chosen}, but the kinds are {known}"
     with ExitStack() as stack:
         return RunBesideEvents(stack, claims, kinds).play_seeds(first_seed, len(kinds), is_enough)

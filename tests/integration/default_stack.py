@@ -28,7 +28,14 @@ from gluster_sidecar.contract.witnesses import FIRST_WITNESS, is_witness, pair_o
 from lab import bit_rot, rootfs
 from tests import sanitizer
 from tests.integration import bare
-from tests.integration.claims.provisioned import MIB, controller, created, wanted
+from tests.integration.claims.provisioned import (
+    MIB,
+    ask_for_release,
+    controller,
+    create_home,
+    created,
+    wanted,
+)
 from tests.integration.held_clients import Client
 from tests.integration.machines import Machines
 from tests.integration.ranking import start_ranked
@@ -50,8 +57,12 @@ class Pvc:
     """`a`, `b` and `all` are its folder on the clients, for the test. `point` is that folder for a program on
     a client's machine."""
 
-    def __init__(self, rig, size, clients):
-        self.rig, self.record = rig, created(rig.provisioner, wanted(size))
+    def __init__(self, rig, size, clients, home=None):
+        record = wanted(size)
+        self.folder = rig.provisioner.store.folder(record.name)
+        if home is not None:
+            create_home(rig.provisioner, record, home)
+        self.rig, self.record = rig, created(rig.provisioner, record)
         self.id = self.record.id
         (self.point,) = {*side_by_side(lambda client: client.show(self.id), clients)}
         self.all = [client.root / self.point[1:] for client in clients]
@@ -160,8 +171,13 @@ class Rig(Machines):
         self.await_bricks()
         return [self.clients[number] for number in numbers]
 
-    def pvc(self, size=100 * MIB, clients=None):
-        return Pvc(self, size, clients or (self.a, self.b))
+    def pvc(self, size=100 * MIB, clients=None, home=None):
+        """`home` is the index of a set, and needs the options `provisioned.HOMES`."""
+        return Pvc(self, size, clients or (self.a, self.b), home)
+
+    def release(self, *groups):
+        """Asks for the end of these homes, as the leader does. Returns the option's value."""
+        return ask_for_release(lambda verb, _, *words: self.volume(verb, *words), *groups)
 
     def await_bricks(self, *clients):
         """Waits until these clients, or all, are connected to exactly the bricks of the nodes that are up."""

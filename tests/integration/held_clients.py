@@ -5,11 +5,12 @@ import re
 import signal
 import threading
 import time
+from collections import Counter, defaultdict
 from contextlib import contextmanager
 
 from tests.integration.commands import run
 from tests.integration.machines import address
-from tests.integration.sent_requests import Tally
+from tests.integration.sent_requests import BRICKS_OF_A_SET, Tally, answered
 from tests.sharing.remote import PROGRAMS, Remote
 
 PLACE = "/run/clients/client"
@@ -34,6 +35,9 @@ def mount(directory, hosts):
 
 def replace():
     threading.Thread(target=watch, args=[client.start(servers)], daemon=True).start()
+
+def begin_to_replace():
+    threading.Thread(target=replace, daemon=True).start()
 
 def watch(process):
     has_handed_over = client.watch(process)
@@ -101,6 +105,10 @@ class Client:
         """Starts a new client. One that still runs hands its mount over, as in an upgrade."""
         self._ask("replace")
 
+    def begin_to_replace(self):
+        """The same, but it does not wait, and the new client may give up."""
+        self._ask("begin_to_replace")
+
     def kill(self):
         """The mount's calls wait until `replace`. So does the start of a program while a file is open."""
         self._ask("kill")
@@ -146,6 +154,15 @@ class Client:
     def rounds(self, work, operations=1):
         """Returns its rounds of requests for each operation of the work, by kind."""
         return Tally(self._enter, PLACE).rounds(work, operations)
+
+    def requests_by_set(self):
+        """Returns its answered requests since the last call, without polls: by kind, for each set."""
+        lines = self._ask("meta", "*-client-*/profile").splitlines()
+        sets = defaultdict(Counter)
+        for line in lines:
+            if (brick := re.match(r"data-client-(\d+)", line)) and ".IPC " not in line:
+                sets[int(brick[1]) // BRICKS_OF_A_SET] += answered(line)
+        return sets
 
     @contextmanager
     def frozen(self):

@@ -2,16 +2,18 @@
 
 import itertools
 import os
+import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import partial
 
 from gluster_sidecar.claims.copies.engine import files
 from gluster_sidecar.claims.copies.engine.writer import Writer
 from gluster_sidecar.claims.copies.runner import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
-from gluster_sidecar.claims.store import tree
+from gluster_sidecar.claims.store import homes, tree
 from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.records import Record
 from gluster_sidecar.claims.usage.auditor import DAY_SECONDS
@@ -29,6 +31,7 @@ from tests.simulation.pool import host
 
 A, B = CLIENTS
 MIB = 1 << 20
+HOMES = {"cluster.homes": "0"}
 _NUMBERS = itertools.count(1)
 
 
@@ -64,6 +67,19 @@ def created(provisioner, record):
     return made[0]
 
 
+def create_home(provisioner, record, index):
+    """Creates the record's folder on that replica set, whichever the provisioner would choose."""
+    store = provisioner.store
+    homes.create(store.folder(record.name), homes.Home(homes.sets(store.root)[index].name, record.name))
+
+
+def ask_for_release(volume, *groups):
+    """Returns the option's new value. `volume` runs `gluster volume`."""
+    number = re.search(r"cluster.homes: (\d+)", volume("info", "data"))[1]
+    volume("set", "data", "cluster.homes", value := ",".join([str(int(number) + 1), *groups]))
+    return value
+
+
 def mount_for(pool, client, directory, place, bricks, options=()):
     """Starts a client with the arguments that the holder gives to one for that folder."""
     arguments = " ".join(
@@ -85,9 +101,18 @@ class Claims:
     pool: Pool
     provisioner: Provisioner
     bricks: int
+    has_homes: bool = False
 
     def new(self, size, **fields):
-        return created(self.provisioner, wanted(size, **fields))
+        record = wanted(size, **fields)
+        if self.has_homes and not record.source:
+            create_home(self.provisioner, record, -1)
+        return created(self.provisioner, record)
+
+    def release(self, record):
+        """Ends its home, as the controller and the leader do."""
+        ask_for_release(partial(self.pool.gluster, 1, "volume"), record.id)
+        wait_for("the home has ended", lambda: homes.of(self.provisioner.store.folder(record.id)) is None)
 
     def snapshot(self, record, **fields):
         return self.new(record.size, is_snapshot=True, source=record.id, **fields)
@@ -121,12 +146,13 @@ class Claims:
 
 
 @contextmanager
-def claims_on(folder, layout, options=None, **disks):
-    with shared_volume(folder, layout, options, **disks) as pool:
+def claims_on(folder, layout, options=None, has_homes=False, **disks):
+    """With `has_homes`, each new claim lives on the last replica set."""
+    with shared_volume(folder, layout, (HOMES if has_homes else {}) | (options or {}), **disks) as pool:
         bricks = connected_bricks(pool, A)
         mount_for(pool, A, claims.FOLDER, "/controller", bricks, ("acl",))
         (root := pool.files(A) / "controller" / claims.FOLDER).mkdir()
-        made = Claims(pool, controller(root), bricks)
+        made = Claims(pool, controller(root), bricks, has_homes)
         for client in CLIENTS:
             made.mount(client)
         yield made

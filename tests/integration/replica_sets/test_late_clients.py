@@ -1,11 +1,11 @@
 """A client that has missed a growth never works beside one that has not (outdated-clients.patch)."""
 
-import errno
 import os
 
 import pytest
 
 from tests.integration.default_stack import default_stack
+from tests.integration.replica_sets.homed import error_of
 from tests.integration.sharing.pools import cut_off
 from tests.waiting import wait_for
 
@@ -18,14 +18,6 @@ DROPPED = "has missed a growth"
 def rig(tmp_path):
     with default_stack(tmp_path, is_packed=True) as rig:
         yield rig
-
-
-def error_of(call, *arguments):
-    try:
-        call(*arguments)
-    except OSError as error:
-        return errno.errorcode[error.errno]
-    return None
 
 
 def brick_logs(rig):
@@ -64,4 +56,18 @@ def test_the_others_wait_for_a_client_that_is_only_slow(rig):
         os.fsync(log.fileno())
     assert os.listdir(pvc.a) == ["log"]
     assert (pvc.a / "log").read_text() == "before and after"
+    assert DROPPED not in brick_logs(rig)
+
+
+def test_a_client_that_waits_to_take_over_holds_up_no_growth(rig):
+    pvc, server = rig.pvc(), rig.b.pid()
+    with rig.b.frozen():
+        rig.b.begin_to_replace()
+        wait_for(
+            "the successor has its graph", lambda: rig.b.pid() != server and "Final graph" in rig.b.log()
+        )
+        rig.add_set()
+        wait_for("it has given up", lambda: "the volume has changed meanwhile" in rig.b.log(), 25)
+    (pvc.a / "new").mkdir()
+    assert os.listdir(pvc.b) == ["new"]
     assert DROPPED not in brick_logs(rig)

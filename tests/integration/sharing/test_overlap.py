@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.overlap.pools import run_in_pvc
+from tests.overlap.pools import bad_seeds_in_homes, run_in_pvc
 from tests.overlap.runs import seeds
 
 pytestmark = pytest.mark.lab
@@ -15,3 +15,8 @@ HISTORIES = 30
 def test_overlapping_calls_fit_the_model(tmp_path, layout, seed):
     with run_in_pvc(tmp_path, layout) as run:
         assert run.bad_seeds(seeds(seed, HISTORIES)) == {}
+
+
+@pytest.mark.thorough
+def test_they_do_so_in_a_home_and_while_it_is_released(tmp_path):
+    assert bad_seeds_in_homes(tmp_path, seeds(200_001, HISTORIES), 10) == []

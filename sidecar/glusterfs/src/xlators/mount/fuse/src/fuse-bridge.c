@@ -6278,7 +6278,7 @@ fuse_await_graph(xlator_t *this)
 
     if (first) {
         gf_log("fuse", GF_LOG_INFO, "switched to graph %d", first->graph->id);
-        gf_await_late_mounts(this, first->graph);
+        gf_await_late_mounts(this, first->graph, NULL);
         fuse_first_lookup(this);
     }
 }

@@ -266,11 +266,11 @@ fuse_bulk_set_of(fuse_bulk_t *call, const char *name)
 {
     char key[sizeof(SET_OF_NAME) + NAME_MAX];
     dict_t *reply = NULL;
-    xlator_t *set = NULL;
+    xlator_t *set = gf_home_of(call->state->loc.inode);
     char *set_name = NULL;
 
-    if (!call->dht->children->next)
-        return FIRST_CHILD(call->dht);
+    if (set || !call->dht->children->next)
+        return set ?: FIRST_CHILD(call->dht);
     snprintf(key, sizeof(key), SET_OF_NAME "%s", name);
     if (!syncop_getxattr(call->dht, &call->state->loc, &reply, key, NULL,
                          NULL) &&

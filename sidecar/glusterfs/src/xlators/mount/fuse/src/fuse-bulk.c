@@ -25,16 +25,17 @@
  *
  *   get digest/START/LENGTH      a gf_bulk_outcome_t
  *   get copy/GFID/START/LENGTH   the same, once it has that file's bytes there
- *   set share/                   GF_BULK_SHARED */
+ *   set share/                   GF_BULK_SHARED
+ *
+ * A folder with a home has only that set. fuse-homes.c has more commands. */
 
 #include "fuse-bulk.h"
 
 #define PREFIX "system.gluster."
-#define SCRATCH_CLAIM ".restores"
 #define CLAIMS_PATH "/" FUSE_CLAIMS_FOLDER "/"
 #define REMOVING_RECORD ".record.removing"
 
-static int __attribute__((format(printf, 2, 3)))
+int
 fuse_bulk_print(fuse_bulk_t *call, const char *format, ...)
 {
     va_list values;
@@ -55,6 +56,12 @@ fuse_find_type(xlator_t *each, const char *type)
     return each;
 }
 
+static gf_boolean_t
+fuse_bulk_concerns(fuse_bulk_t *call, xlator_t *set)
+{
+    return gf_set_has(gf_home_of(call->state->loc.inode), set);
+}
+
 static int
 fuse_bulk_bricks(fuse_bulk_t *call)
 {
@@ -64,6 +71,8 @@ fuse_bulk_bricks(fuse_bulk_t *call)
         xlator_list_t alone = {set->xlator};
         xlator_list_t *copy = set->xlator->children ?: &alone;
 
+        if (!fuse_bulk_concerns(call, set->xlator))
+            continue;
         for (; copy && !ret; copy = copy->next)
             ret = fuse_bulk_print(call, "%s%c", copy->xlator->name,
                                   copy->next ? ' ' : '\n');
@@ -79,11 +88,15 @@ fuse_bulk_room(fuse_bulk_t *call)
     struct statvfs room;
     int ret = 0;
 
-    for (xlator_list_t *set = call->dht->children; set && !ret; set = set->next)
+    for (xlator_list_t *set = call->dht->children; set && !ret;
+         set = set->next) {
+        if (!fuse_bulk_concerns(call, set->xlator))
+            continue;
         ret = syncop_statfs(set->xlator, &root, &room, NULL, NULL)
                   ?: fuse_bulk_print(call, "%" PRIu64 " %" PRIu64 "\n",
                                      room.f_blocks * room.f_frsize,
                                      room.f_bavail * room.f_frsize);
+    }
     return ret;
 }
 
@@ -182,6 +195,7 @@ static const struct {
     uint32_t opcode;
     int (*run)(fuse_bulk_t *call);
     gf_boolean_t is_for_files;
+    gf_boolean_t suits_any_graph;
 } commands[] = {
     {"bricks", FUSE_GETXATTR, fuse_bulk_bricks},
     {"room", FUSE_GETXATTR, fuse_bulk_room},
@@ -196,6 +210,11 @@ static const struct {
     {"digest", FUSE_GETXATTR, fuse_bulk_digest, _gf_true},
     {"copy", FUSE_GETXATTR, fuse_bulk_copy, _gf_true},
     {"share", FUSE_SETXATTR, fuse_bulk_share, _gf_true},
+    {"sets", FUSE_GETXATTR, fuse_homes_sets, .suits_any_graph = _gf_true},
+    {"home", FUSE_GETXATTR, fuse_homes_home, .suits_any_graph = _gf_true},
+    {"names", FUSE_GETXATTR, fuse_homes_names, .suits_any_graph = _gf_true},
+    {"settle", FUSE_SETXATTR, fuse_homes_settle, .suits_any_graph = _gf_true},
+    {"mark", FUSE_SETXATTR, fuse_homes_mark, .suits_any_graph = _gf_true},
 };
 
 static int
@@ -204,12 +223,12 @@ fuse_bulk_run(void *data)
     fuse_bulk_t *call = data;
     fuse_state_t *state = call->state;
     xlator_t *first = state->active_subvol->graph->first;
+    /* Most commands go past these, which would then be wrong. */
+    gf_boolean_t is_plain = !fuse_find_type(first, "features/shard") &&
+                            !fuse_find_type(first, "performance/nl-cache");
     char *command = NULL;
 
-    /* The commands go past these, which would then be wrong. */
-    if (fuse_find_type(first, "features/shard") ||
-        fuse_find_type(first, "performance/nl-cache") ||
-        !(call->dht = fuse_find_type(first, "cluster/distribute")))
+    if (!(call->dht = fuse_find_type(first, "cluster/distribute")))
         return -EOPNOTSUPP;
     if ((!state->xdata && !(state->xdata = dict_new())) ||
         dict_set_int8(state->xdata, GF_BULK, 1))
@@ -219,6 +238,7 @@ fuse_bulk_run(void *data)
     for (int i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
         if (call->arguments && !strcmp(commands[i].name, command) &&
             commands[i].opcode == state->finh->opcode &&
+            (is_plain || commands[i].suits_any_graph) &&
             state->loc.inode->ia_type ==
                 (commands[i].is_for_files ? IA_IFREG : IA_IFDIR))
             return commands[i].run(call);
@@ -254,7 +274,8 @@ fuse_bulk_is_allowed(fuse_state_t *state)
     return !state->finh->uid &&
            (priv->claims == FUSE_CLAIMS_MANAGED ||
             (member && IA_ISDIR(state->loc.inode->ia_type) &&
-             !strcmp(fuse_claim_name(member), SCRATCH_CLAIM)));
+             (member->is_claims_folder ||
+              !strcmp(fuse_claim_name(member), GF_SCRATCH_SHELF))));
 }
 
 /* Returns true if it answers this GETXATTR or SETXATTR. */

@@ -27,6 +27,8 @@ typedef struct {
 /* fuse-bulk.c */
 gf_boolean_t
 fuse_bulk_serves(fuse_state_t *state);
+int __attribute__((format(printf, 2, 3)))
+fuse_bulk_print(fuse_bulk_t *call, const char *format, ...);
 
 /* fuse-bulk-files.c. For synctasks. They return 0 or a negative errno. */
 int
@@ -47,6 +49,18 @@ int
 fuse_bulk_copy(fuse_bulk_t *call);
 int
 fuse_bulk_share(fuse_bulk_t *call);
+
+/* fuse-homes.c, likewise */
+int
+fuse_homes_sets(fuse_bulk_t *call);
+int
+fuse_homes_home(fuse_bulk_t *call);
+int
+fuse_homes_names(fuse_bulk_t *call);
+int
+fuse_homes_settle(fuse_bulk_t *call);
+int
+fuse_homes_mark(fuse_bulk_t *call);
 
 /* fuse-bridge.c */
 void

@@ -265,7 +265,7 @@ fuse_refresh_is_due(fuse_state_t *state)
 uint32_t
 fuse_known_quiet(fuse_state_t *state)
 {
-    fuse_news_t news = fuse_news();
+    fuse_news_t news = fuse_news(fuse_home(state));
     uint64_t since = state->began;
 
     if (fuse_is_about_file(state) && state->began < news.heard + SLACK / 2) {
@@ -303,7 +303,7 @@ fuse_needs_no_check(fuse_node_t *node)
 uint32_t
 fuse_open_needs_quiet(fuse_state_t *state)
 {
-    fuse_news_t news = fuse_news();
+    fuse_news_t news = fuse_news(fuse_home(state));
     uint64_t known = 0;
 
     if ((state->flags & (O_ACCMODE | O_TRUNC)) != O_RDONLY || state->is_retry ||
@@ -375,7 +375,7 @@ fuse_open_confirmed(fuse_state_t *state)
 static gf_boolean_t
 fuse_has_grant(fuse_state_t *state, fuse_node_t *node)
 {
-    fuse_news_t news = fuse_news();
+    fuse_news_t news = fuse_news(fuse_home(state));
     uint64_t now = gf_now_ns();
 
     return now < node->lease.read_grant_end && !node->wants_no_grant &&

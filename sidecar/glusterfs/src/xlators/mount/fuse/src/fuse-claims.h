@@ -16,7 +16,7 @@
 
 /* The files of a claim are in /.gluster-claims/NAME/data. Beside that folder is
  * the claim's meter: an empty file with these attributes. */
-#define FUSE_CLAIMS_FOLDER ".gluster-claims"
+#define FUSE_CLAIMS_FOLDER GF_CLAIMS_SHELF
 #define FUSE_METER "meter"
 /* "LIMIT BASE HOLD [BACKED NO_NAMES [INODE_BASE INODE_SHARE PER_FOLDER]]" in
  * decimal, written by the claims' controller. */

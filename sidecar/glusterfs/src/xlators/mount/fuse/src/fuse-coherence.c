@@ -73,7 +73,7 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
     if (IA_ISDIR(inode->ia_type) && !fuse_is_uncached(state->this, IA_IFDIR))
         limit = fuse_folder_entry_expiry(state, parent, name);
     /* A lock does not wait for news that a silent brick holds up. */
-    expiry = fuse_news().are_late ? now : min(expiry, limit);
+    expiry = fuse_news(fuse_home(state)).are_late ? now : min(expiry, limit);
     if (state->is_retry && IA_ISREG(inode->ia_type))
         fuse_watch_for_next_walk(state, inode);
 
@@ -170,11 +170,11 @@ fuse_is_forced_lookup(fuse_state_t *state)
     if (!loc->inode || !loc->parent)
         return _gf_false;
     /* md-cache may still have a lost name, and only the news would tell. */
-    if (fuse_news().are_late)
+    if (fuse_news(fuse_home(state)).are_late)
         return _gf_true;
     if (IA_ISDIR(loc->inode->ia_type) &&
         !fuse_is_uncached(state->this, IA_IFDIR) &&
-        fuse_news_watch(state->this, fuse_scope(state)) < state->began)
+        fuse_news_watch(state) < state->began)
         return _gf_true;
     if (state->began < fuse_name_last_lost(loc->parent, loc->name) + NAME_TIME)
         return _gf_true;
@@ -465,7 +465,7 @@ fuse_caches_for_long(xlator_t *this, inode_t *inode)
     {
         is_long = node->attr_expiry > gf_now_ns() + SLACK;
     }
-    return is_long || fuse_news().are_unknown;
+    return is_long || fuse_news(NULL).are_unknown;
 }
 
 /* The inode is being destroyed. */

@@ -82,19 +82,21 @@ fuse_lazy_opens_send(xlator_t *this);
 
 /* fuse-news.c */
 uint64_t
-fuse_last_change(uuid_t gfid);
+fuse_last_change(uuid_t gfid, xlator_t *home);
 fuse_news_t
-fuse_news(void);
+fuse_news(xlator_t *home);
 void
-fuse_news_note_active(gf_scopes_t *scopes);
+fuse_news_note_active(int scope, xlator_t *home);
 void
-fuse_news_ask(xlator_t *this);
+fuse_news_ask(xlator_t *this, xlator_t *home);
 void
 fuse_news_ask_again(xlator_t *this);
+void
+fuse_news_renew(xlator_t *this, uint64_t age);
 gf_boolean_t
-fuse_news_are_from(xlator_t *this, uint64_t time);
+fuse_news_are_from(xlator_t *this, xlator_t *home, uint64_t time);
 uint64_t
-fuse_news_watch(xlator_t *this, int scope);
+fuse_news_watch(fuse_state_t *state);
 
 /* fuse-recalls.c */
 uint64_t

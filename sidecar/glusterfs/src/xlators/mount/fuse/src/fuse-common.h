@@ -12,6 +12,7 @@
 
 /* What all layers use. design/client.md has the map of the layers. */
 
+#include <glusterfs/homes.h>
 #include <glusterfs/sharing.h>
 #include <glusterfs/monotonic.h>
 
@@ -68,11 +69,26 @@ fuse_is_about_file(fuse_state_t *state)
 static inline xlator_t *
 fuse_first_set(xlator_t *top)
 {
-    for (xlator_t *each = top; each->children; each = FIRST_CHILD(each)) {
-        if (!strcmp(each->type, "cluster/distribute"))
-            return FIRST_CHILD(each);
-    }
-    return NULL;
+    xlator_t *dht = gf_dht_below(top);
+
+    return dht ? FIRST_CHILD(dht) : NULL;
+}
+
+/* That of its first brick. The set's own name changes when another leaves. */
+static inline const char *
+fuse_set_name(xlator_t *set)
+{
+    while (set->children)
+        set = FIRST_CHILD(set);
+    return set->name;
+}
+
+/* Returns the only set that a resolved request concerns, or NULL. */
+static inline xlator_t *
+fuse_home(fuse_state_t *state)
+{
+    return gf_home_of(state->fd ? state->fd->inode : state->loc.inode)
+               ?: gf_home_of(state->loc.parent);
 }
 
 static inline void

@@ -320,7 +320,8 @@ __fuse_review_handle(xlator_t *this, fd_t *base)
     /* The news name a file that a rebalance has touched. */
     if (!is_lost && tasks < MOST_TASKS &&
         gf_now_ns() > fdctx->followed + REVIEW_TIME &&
-        fuse_last_change(fd->inode->gfid) >= fdctx->followed &&
+        fuse_last_change(fd->inode->gfid, gf_home_of(fd->inode)) >=
+            fdctx->followed &&
         fuse_pin_graph(this)) {
         fdctx->followed = gf_now_ns();
         tasks++;
@@ -354,8 +355,8 @@ fuse_review_locks(xlator_t *this)
             __fuse_break_handle(this, base);
     }
     pthread_mutex_unlock(&mutex);
-    if (count && gf_now_ns() > fuse_news().heard + REVIEW_TIME)
-        fuse_news_ask(this);
+    if (count)
+        fuse_news_renew(this, REVIEW_TIME);
 }
 
 /* -- new connections, while no request runs */
@@ -376,7 +377,7 @@ fuse_follow_if_changed(xlator_t *this, fd_t *base)
 {
     fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
 
-    if (fuse_last_change(base->inode->gfid) < fdctx->followed)
+    if (fuse_last_change(base->inode->gfid, NULL) < fdctx->followed)
         return 0;
     return fuse_follow_handle(this, base);
 }
@@ -387,15 +388,15 @@ void
 fuse_follow_locks(xlator_t *this)
 {
     uint64_t since = gf_now_ns();
-    fuse_news_t news = fuse_news();
+    fuse_news_t news = fuse_news(NULL);
 
     if (!locks.count)
         return;
     while (news.heard < since && !news.are_unknown && !news.are_late &&
            gf_now_ns() < since + REVIEW_TIME) {
-        fuse_news_ask(this);
+        fuse_news_ask(this, NULL);
         gf_nanosleep(MILLISECOND);
-        news = fuse_news();
+        news = fuse_news(NULL);
     }
     fuse_each_handle(
         this, news.heard < since ? fuse_follow_handle : fuse_follow_if_changed);

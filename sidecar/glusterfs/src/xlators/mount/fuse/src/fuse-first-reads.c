@@ -161,7 +161,7 @@ fuse_lookup_ask_grant(fuse_state_t *state)
     if (spare_grants[fuse_scope(state)] <= 0)
         return;
     /* The news must reach into the time for which the bricks vouch. */
-    news = fuse_news();
+    news = fuse_news(fuse_home(state));
     if (news.from_all && state->began < news.heard + SLACK &&
         (state->xdata || (state->xdata = dict_new())) &&
         dict_set_uint32(state->xdata, GF_UNCHANGED, QUIET_TIME / MILLISECOND))

@@ -21,8 +21,9 @@
  * folder. Its holder then gets EIO there, until it has unlocked the folder.
  *
  * It looks for a lock only while the folder has a handle that was never listed.
- * On the bricks, the lock is a byte of the root on the first replica set: a
- * folder is on all sets, and its removal would wait for a lock of its own. */
+ * On the bricks, the lock is a byte of the root, on the folder's home or else
+ * on the first replica set. A folder's removal would wait for a lock of its
+ * own. */
 
 #include <stdatomic.h>
 
@@ -37,9 +38,17 @@
 #define MOST_LEVELS 2048
 #define BUCKETS 256
 
+/* A byte that is locked. */
+typedef struct {
+    fd_t *root;
+    xlator_t *set;
+    off_t offset;
+} fuse_byte_t;
+
 typedef struct fuse_folder {
     struct fuse_folder *next;
     uint64_t nodeid;
+    uuid_t gfid;
     off_t byte;
     int unlisted; /* handles */
     int users;    /* threads */
@@ -48,10 +57,11 @@ typedef struct fuse_folder {
 
     pthread_mutex_t busy; /* guards the rest */
     fuse_descriptors_t descriptors;
-    uint64_t seen;      /* the kernel's lock, for the last time */
-    int unfound;        /* handles without a descriptor, at that time */
-    fd_t *_Atomic root; /* while the lock is held; set with the mutex */
-    fd_t *turnstile;    /* while this mount is the next to get it */
+    uint64_t seen;             /* the kernel's lock, for the last time */
+    int unfound;               /* handles without a descriptor, at that time */
+    fuse_byte_t *_Atomic held; /* set with the mutex */
+    fuse_byte_t *turnstile;    /* while this mount is the next to get it */
+    fuse_byte_t *spare; /* on the first set, until `held` is in the new graph */
     _Atomic int type;
     uint64_t taken;
     gf_boolean_t is_used;     /* a holder's request has passed under the lock */
@@ -62,6 +72,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t woken;
 static fuse_folder_t *folders[BUCKETS];
 static _Atomic int count;
+static _Atomic gf_boolean_t is_switching;
 static _Atomic gf_boolean_t has_left;      /* to a successor */
 static uint64_t opened[FUSE_MOST_HANDLES]; /* by handle; 0 if inherited */
 
@@ -116,6 +127,7 @@ fuse_folder_opened(fd_t *base, fuse_fd_ctx_t *fdctx, gf_boolean_t is_inherited)
     if (!*link && (*link = GF_CALLOC(1, sizeof(**link), gf_fuse_mt_node_t))) {
         pthread_mutex_init(&(*link)->busy, NULL);
         (*link)->nodeid = nodeid;
+        gf_uuid_copy((*link)->gfid, base->inode->gfid);
         (*link)->byte = number % TURNSTILES;
         (*link)->type = F_UNLCK;
         (*link)->descriptors.inode_number = priv->enable_ino32
@@ -148,7 +160,7 @@ fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released)
     /* The program may lock it again before the next review. */
     if (!--folder->unlisted && is_released)
         folder->is_broken = _gf_false;
-    if (folder->root)
+    if (folder->held)
         pthread_cond_signal(&woken);
     pthread_mutex_unlock(&mutex);
 }
@@ -157,71 +169,128 @@ fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released)
 
 /* Each descriptor is an owner, so a new one can overlap the former. */
 static int
-fuse_send_byte_lock(fd_t *root, off_t offset, short type, gf_lock_kind_t kind)
+fuse_send_byte_lock(fuse_byte_t *byte, short type, gf_lock_kind_t kind)
 {
-    struct gf_flock byte = {.l_type = type, .l_start = offset, .l_len = 1};
+    struct gf_flock range = {
+        .l_type = type, .l_start = byte->offset, .l_len = 1};
 
-    set_lk_owner_from_ptr(&byte.l_owner, root);
-    syncopctx_setfslkowner(&byte.l_owner);
-    return gf_lock_send(fuse_first_set(root->inode->table->xl), root, &byte,
-                        kind);
+    set_lk_owner_from_ptr(&range.l_owner, byte->root);
+    syncopctx_setfslkowner(&range.l_owner);
+    return gf_lock_send(byte->set, byte->root, &range, kind);
 }
 
-/* Returns 0 and sets *locked, or returns an errno. A pin that lasted would keep
- * the graph from ever being idle, as a hand-over needs it. */
-static int
-fuse_lock_byte(xlator_t *this, off_t offset, short type, gf_lock_kind_t kind,
-               fd_t **locked)
+static void
+fuse_free_byte(fuse_byte_t *byte)
 {
-    xlator_t *top = fuse_pin_graph(this);
-    loc_t loc = {.path = "/"};
-    fd_t *root = NULL;
+    if (byte && byte->root)
+        fd_unref(byte->root);
+    GF_FREE(byte);
+}
+
+/* Returns 0 and sets *locked, or returns an errno. */
+static int
+fuse_lock_byte_on(xlator_t *top, xlator_t *set, off_t offset, short type,
+                  gf_lock_kind_t kind, fuse_byte_t **locked)
+{
+    fuse_byte_t *byte = GF_MALLOC(sizeof(*byte), gf_fuse_mt_node_t);
+    loc_t loc = {.path = "/", .inode = top->itable->root, .gfid[15] = 1};
     int ret = -ENOMEM;
 
-    if (!top)
-        return EAGAIN;
-    loc.inode = top->itable->root;
-    gf_uuid_copy(loc.gfid, loc.inode->gfid);
-    if ((root = fd_create(loc.inode, 0)))
-        ret = syncop_opendir(fuse_first_set(top), &loc, root, NULL, NULL);
+    if (byte)
+        *byte = (fuse_byte_t){fd_create(loc.inode, 0), set, offset};
+    if (byte && byte->root)
+        ret = syncop_opendir(set, &loc, byte->root, NULL, NULL);
     if (ret >= 0)
-        ret = fuse_send_byte_lock(root, offset, type, kind);
+        ret = fuse_send_byte_lock(byte, type, kind);
     if (ret >= 0)
-        *locked = root;
-    else if (root)
-        fd_unref(root);
-    fuse_unpin_graph(this, top);
+        *locked = byte;
+    else
+        fuse_free_byte(byte);
     return -min(ret, 0);
 }
 
-/* Ends the descriptor. Returns whether it has had the lock all along. */
-static gf_boolean_t
-fuse_unlock_byte(fd_t *root, off_t offset)
+/* Finds the set that has the folder's bytes. Returns 0 or an errno. */
+static int
+fuse_find_lock_set(xlator_t *top, fuse_folder_t *folder, xlator_t **set)
 {
-    gf_boolean_t has_had = fuse_send_byte_lock(root, offset, F_UNLCK,
-                                               GF_LOCK_PLAIN) >= 0 &&
-                           !root->lk_ctx->is_lost;
+    loc_t loc = {.inode = inode_find(top->itable, folder->gfid)};
+    struct iatt attr;
+    int ret = 0;
 
-    fd_unref(root);
+    if (gf_dht_below(top)->children->next &&
+        (!loc.inode || inode_needs_lookup(loc.inode, THIS))) {
+        loc_wipe(&loc);
+        ret = fuse_find_file(top, folder->gfid, &loc, &attr);
+    }
+    *set = gf_home_of(loc.inode) ?: fuse_first_set(top);
+    loc_wipe(&loc);
+    return ret == -ENOENT || ret == -ESTALE ? 0 : -ret;
+}
+
+/* A pin that lasted would keep the graph from ever being idle, as a hand-over
+ * needs it. */
+static int
+fuse_lock_byte(xlator_t *this, fuse_folder_t *folder, off_t offset, short type,
+               gf_lock_kind_t kind, fuse_byte_t **locked)
+{
+    xlator_t *top = is_switching ? NULL : fuse_pin_graph(this);
+    xlator_t *set = NULL;
+    int error = 0;
+
+    if (!top)
+        return EAGAIN;
+    error = fuse_find_lock_set(top, folder, &set)
+                ?: fuse_lock_byte_on(top, set, offset, type, kind, locked);
+    fuse_unpin_graph(this, top);
+    return error;
+}
+
+/* Frees it. Returns whether it has had the lock all along. */
+static gf_boolean_t
+fuse_unlock_byte(fuse_byte_t *byte)
+{
+    gf_boolean_t has_had = byte &&
+                           fuse_send_byte_lock(byte, F_UNLCK, GF_LOCK_PLAIN) >=
+                               0 &&
+                           !byte->root->lk_ctx->is_lost;
+
+    fuse_free_byte(byte);
     return has_had;
+}
+
+static gf_boolean_t
+fuse_is_of_former_graph(xlator_t *this, fuse_byte_t *byte)
+{
+    return byte->set->graph != fuse_active_subvol(this)->graph;
 }
 
 /* -- the lock on the bricks. The folder is busy. */
 
 /* Returns the former one. */
-static fd_t *
-fuse_set_root(fuse_folder_t *folder, fd_t *root)
+static fuse_byte_t *
+fuse_set_held(fuse_folder_t *folder, fuse_byte_t *byte)
 {
     pthread_mutex_lock(&mutex);
-    root = atomic_exchange(&folder->root, root);
+    byte = atomic_exchange(&folder->held, byte);
     pthread_mutex_unlock(&mutex);
-    return root;
+    return byte;
+}
+
+/* Returns whether there was one all along. */
+static gf_boolean_t
+fuse_drop_spare(fuse_folder_t *folder)
+{
+    fuse_byte_t *spare = folder->spare;
+
+    folder->spare = NULL;
+    return fuse_unlock_byte(spare);
 }
 
 static void
 fuse_unlock_folder(fuse_folder_t *folder)
 {
-    fuse_unlock_byte(fuse_set_root(folder, NULL), folder->byte);
+    fuse_unlock_byte(fuse_set_held(folder, NULL));
+    fuse_drop_spare(folder);
     folder->is_used = _gf_false;
 }
 
@@ -229,8 +298,8 @@ fuse_unlock_folder(fuse_folder_t *folder)
 static gf_boolean_t
 fuse_folder_is_broken(fuse_folder_t *folder)
 {
-    return folder->is_broken || (folder->root && folder->type == F_WRLCK &&
-                                 folder->root->lk_ctx->is_lost);
+    return folder->is_broken || (folder->held && folder->type == F_WRLCK &&
+                                 folder->held->root->lk_ctx->is_lost);
 }
 
 /* Returns 0 or an errno. */
@@ -238,11 +307,12 @@ static int
 fuse_lock_folder(xlator_t *this, fuse_folder_t *folder, gf_lock_kind_t kind)
 {
     uint64_t began = gf_now_ns();
-    fd_t *root = NULL;
-    int error = fuse_lock_byte(this, folder->byte, folder->type, kind, &root);
+    fuse_byte_t *byte = NULL;
+    int error = fuse_lock_byte(this, folder, folder->byte, folder->type, kind,
+                               &byte);
 
     if (!error) {
-        fuse_set_root(folder, root);
+        fuse_set_held(folder, byte);
         folder->taken = began;
     }
     return error;
@@ -251,8 +321,7 @@ fuse_lock_folder(xlator_t *this, fuse_folder_t *folder, gf_lock_kind_t kind)
 static void
 fuse_leave_turnstile(fuse_folder_t *folder)
 {
-    if (folder->turnstile)
-        fuse_unlock_byte(folder->turnstile, TURNSTILES + folder->byte);
+    fuse_unlock_byte(folder->turnstile);
     folder->turnstile = NULL;
 }
 
@@ -266,7 +335,7 @@ fuse_lock_folder_in_turn(xlator_t *this, fuse_folder_t *folder)
 
     folder->has_yielded = _gf_false;
     if (!folder->turnstile)
-        error = fuse_lock_byte(this, TURNSTILES + folder->byte, F_WRLCK,
+        error = fuse_lock_byte(this, folder, TURNSTILES + folder->byte, F_WRLCK,
                                GF_LOCK_PLAIN, &folder->turnstile);
     if (!error || folder->type == F_RDLCK)
         error = fuse_lock_folder(this, folder, GF_LOCK_PLAIN);
@@ -281,12 +350,21 @@ fuse_lock_folder_in_turn(xlator_t *this, fuse_folder_t *folder)
 static void
 fuse_renew_folder_lock(xlator_t *this, fuse_folder_t *folder)
 {
-    fd_t *former = folder->root;
+    fuse_byte_t *former = folder->held;
+    gf_boolean_t has_moved = _gf_false;
+    gf_boolean_t had_former = _gf_false;
+    gf_boolean_t had_spare = _gf_false;
 
-    if ((former->inode->table->xl != fuse_active_subvol(this) ||
-         fuse_last_change(former->inode->gfid) >= folder->taken) &&
-        !fuse_lock_folder(this, folder, GF_LOCK_RETAKEN) &&
-        !fuse_unlock_byte(former, folder->byte)) {
+    if ((!fuse_is_of_former_graph(this, former) &&
+         fuse_last_change(former->root->inode->gfid, former->set) <
+             folder->taken) ||
+        fuse_lock_folder(this, folder, GF_LOCK_RETAKEN))
+        return;
+    has_moved = strcmp(fuse_set_name(former->set),
+                       fuse_set_name(folder->held->set));
+    had_former = fuse_unlock_byte(former);
+    had_spare = fuse_drop_spare(folder);
+    if (!had_former || (has_moved && !had_spare)) {
         folder->is_broken = folder->type == F_WRLCK;
         fuse_unlock_folder(folder);
     }
@@ -362,19 +440,18 @@ fuse_copy_folder_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
     type = has_left ? F_UNLCK : fuse_local_lock(folder, caller, &has_moved);
     folder->needs_review = type != F_UNLCK;
     is_same = type == folder->type && !(has_moved && type == F_WRLCK);
-    is_lost = folder->root && folder->root->lk_ctx->is_lost;
+    is_lost = folder->held && folder->held->root->lk_ctx->is_lost;
     folder->is_broken = (is_lost || folder->is_broken) && is_same &&
                         type == F_WRLCK;
-    if (folder->root && (!is_same || is_lost))
+    if (folder->held && (!is_same || is_lost))
         fuse_unlock_folder(folder);
     if (folder->turnstile &&
-        (type == F_UNLCK ||
-         folder->turnstile->inode->table->xl != fuse_active_subvol(this)))
+        (type == F_UNLCK || fuse_is_of_former_graph(this, folder->turnstile)))
         fuse_leave_turnstile(folder);
     folder->type = type;
-    if (folder->root && !caller)
+    if (folder->held && !caller)
         fuse_renew_folder_lock(this, folder);
-    if (type != F_UNLCK && !folder->root &&
+    if (type != F_UNLCK && !folder->held &&
         (caller ? fuse_is_under_flock(&folder->descriptors, caller)
                 : !folder->has_yielded))
         error = folder->is_broken ? EIO
@@ -544,8 +621,8 @@ fuse_keep_lock(fuse_state_t *state, fuse_folder_t *folder)
 
     pthread_mutex_lock(&folder->busy);
     if (fuse_is_first_user(state, folder)) {
-        folder->is_used = folder->root != NULL;
-        error = folder->root || !folder->has_yielded ? 0 : EAGAIN;
+        folder->is_used = folder->held != NULL;
+        error = folder->held || !folder->has_yielded ? 0 : EAGAIN;
     }
     pthread_mutex_unlock(&folder->busy);
     state->folder.may_wait = error && !fuse_is_overdue(state);
@@ -556,7 +633,7 @@ static int
 fuse_yield_lock(fuse_state_t *state, fuse_folder_t *folder)
 {
     pthread_mutex_lock(&folder->busy);
-    if (folder->root && fuse_is_first_user(state, folder)) {
+    if (folder->held && fuse_is_first_user(state, folder)) {
         fuse_unlock_folder(folder);
         folder->has_yielded = _gf_true;
     }
@@ -633,6 +710,37 @@ fuse_checks_folder_lock(fuse_state_t *state)
     return _gf_true;
 }
 
+/* -- graph switches. A release takes a folder's lock to the first set. */
+
+/* Holds each lock there too, before another mount can use the new graph. No
+ * lock is taken from now on, until fuse_folder_locks_resume(). */
+void
+fuse_folder_locks_advance(xlator_t *top)
+{
+    xlator_t *first = fuse_first_set(top);
+    fuse_folder_t *folder = NULL;
+
+    is_switching = _gf_true;
+    for (uint32_t i = FUSE_FIRST_RECORD; first && i < fuse_session->handle_end;
+         i++) {
+        if (!(folder = fuse_get_folder(fuse_session->handles[i].node)))
+            continue;
+        pthread_mutex_lock(&folder->busy);
+        if (folder->held && !folder->spare &&
+            strcmp(fuse_set_name(folder->held->set), fuse_set_name(first)))
+            fuse_lock_byte_on(top, first, folder->byte, folder->type,
+                              GF_LOCK_PLAIN, &folder->spare);
+        pthread_mutex_unlock(&folder->busy);
+        fuse_put_folder(folder);
+    }
+}
+
+void
+fuse_folder_locks_resume(void)
+{
+    is_switching = _gf_false;
+}
+
 /* -- hand-overs. Both clients hold the locks for a moment. */
 
 void
@@ -647,7 +755,8 @@ fuse_folder_locks_offer(void)
         if (!(folder = fuse_get_folder(handle->node)))
             continue;
         pthread_mutex_lock(&folder->busy);
-        handle->locks_folder = folder->root && !folder->root->lk_ctx->is_lost;
+        handle->locks_folder = folder->held &&
+                               !folder->held->root->lk_ctx->is_lost;
         handle->shares_folder = folder->type == F_RDLCK;
         handle->has_lost_folder = fuse_folder_is_broken(folder);
         pthread_mutex_unlock(&folder->busy);
@@ -672,7 +781,7 @@ fuse_folder_locks_inherit(xlator_t *this)
         if (handle->has_lost_folder) {
             folder->type = F_WRLCK;
             folder->is_broken = _gf_true;
-        } else if (!folder->root) {
+        } else if (!folder->held) {
             folder->type = handle->shares_folder ? F_RDLCK : F_WRLCK;
             error = fuse_lock_folder(this, folder, GF_LOCK_RETAKEN);
             folder->is_used = !error;
@@ -705,8 +814,7 @@ __fuse_review_folders(xlator_t *this, fuse_folder_t **link)
     while ((folder = *link)) {
         if (folder->needs_review && !fuse_is_taking_over) {
             pthread_mutex_unlock(&mutex);
-            if (gf_now_ns() > fuse_news().heard + TICK)
-                fuse_news_ask(this);
+            fuse_news_renew(this, TICK);
             fuse_copy_folder_lock(this, folder, 0);
             pthread_mutex_lock(&mutex);
         }

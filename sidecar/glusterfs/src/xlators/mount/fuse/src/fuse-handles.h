@@ -44,6 +44,10 @@ fuse_checks_folder_lock(fuse_state_t *state);
 void
 fuse_deny_folder(fuse_state_t *state);
 void
+fuse_folder_locks_advance(xlator_t *top);
+void
+fuse_folder_locks_resume(void);
+void
 fuse_folder_locks_offer(void);
 int
 fuse_folder_locks_inherit(xlator_t *this);

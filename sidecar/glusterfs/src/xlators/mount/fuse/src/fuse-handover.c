@@ -225,7 +225,12 @@ fuse_give_up(xlator_t *this, const char *why, int error)
 static gf_boolean_t
 fuse_await_server(xlator_t *this)
 {
+    fuse_private_t *priv = this->private;
+
     while (!fuse_acquire(&fuse_session->server)) {
+        /* The server, like all mounts, may be waiting for this graph to go. */
+        if (fuse_session->phase == FUSE_WANTED && priv->next_graph)
+            fuse_give_up(this, "the volume has changed meanwhile", 0);
         if (fuse_session->phase == FUSE_OFFERED)
             return _gf_false;
         if (fuse_session->phase == FUSE_SERVING)

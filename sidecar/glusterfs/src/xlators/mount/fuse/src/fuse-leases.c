@@ -41,7 +41,7 @@ fuse_lease_holds(fuse_node_t *node)
     fuse_lease_t *lease = &node->lease;
 
     return lease->inode && !lease->is_revoked &&
-           fuse_last_change(lease->inode->gfid) < lease->since;
+           fuse_last_change(lease->inode->gfid, lease->home) < lease->since;
 }
 
 static void
@@ -74,19 +74,22 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
 {
     fuse_private_t *priv = state->this->private;
     fuse_lease_t *lease = &node->lease;
+    xlator_t *home = gf_home_of(inode);
     uint64_t since = state->began - min(state->began, QUIET_TIME);
     uint64_t now = gf_now_ns();
 
     if (!is_watched || !IA_ISREG(inode->ia_type) ||
         inode->table != priv->active_subvol->itable ||
-        now > state->began + SLACK || fuse_news().are_late)
+        now > state->began + SLACK || fuse_news(home).are_late)
         return _gf_false;
 
-    if (!lease->inode && fuse_last_change(inode->gfid) < since) {
+    if (!lease->inode && fuse_last_change(inode->gfid, home) < since) {
         pthread_mutex_lock(&mutex);
         if (count < MOST_LEASES(inode_limit)) {
-            *lease = (fuse_lease_t){
-                .inode = inode_ref(inode), .since = since, .grant_time = now};
+            *lease = (fuse_lease_t){.inode = inode_ref(inode),
+                                    .home = home,
+                                    .since = since,
+                                    .grant_time = now};
             __fuse_lease_add(lease);
         }
         pthread_mutex_unlock(&mutex);
@@ -213,6 +216,7 @@ fuse_lease_thread(void *this)
     struct list_head reviewed = {&reviewed, &reviewed};
     fuse_node_t *node = NULL;
     fuse_node_t *next = NULL;
+    xlator_t *home = NULL;
     uint64_t heard = 0;
     uint64_t now = 0;
     int surplus = 0;
@@ -224,7 +228,7 @@ fuse_lease_thread(void *this)
             pthread_cond_wait(&granted, &mutex);
         pthread_mutex_unlock(&mutex);
 
-        fuse_news_ask(this);
+        fuse_news_ask(this, NULL);
         gf_nanosleep(TICK);
 
         pthread_mutex_lock(&mutex);
@@ -232,11 +236,15 @@ fuse_lease_thread(void *this)
         surplus = count - ENOUGH_LEASES(inode_limit);
         pthread_mutex_unlock(&mutex);
 
-        heard = fuse_news().heard;
+        heard = fuse_news(home = NULL).heard;
         now = gf_now_ns();
         list_for_each_entry_safe(node, next, &reviewed, lease.list)
+        {
+            if (node->lease.home != home)
+                heard = fuse_news(home = node->lease.home).heard;
             fuse_lease_review(this, node, now,
                               surplus-- > 0 || now > heard + GRACE);
+        }
         fuse_serve_queues();
         fuse_share_inode_limit(this);
     }

@@ -70,8 +70,11 @@ fuse_switch_graph(xlator_t *this, xlator_t *top)
 
     if (!fuse_pause(this, PATIENCE))
         gf_log(this->name, GF_LOG_WARNING, "requests stay on the old graph");
+    /* The others may use the new placement as soon as the bricks are told. */
+    fuse_drain_handles(this);
+    fuse_folder_locks_advance(top);
     /* The news still arrive meanwhile, so this mount keeps its grants. */
-    gf_await_late_mounts(this, top->graph);
+    gf_await_late_mounts(this, top->graph, NULL);
     fuse_pin_graph(this);
     fuse_set_switching(priv, _gf_true);
     while (!fuse_end_lock_waits(_gf_true))
@@ -86,7 +89,8 @@ fuse_switch_graph(xlator_t *this, xlator_t *top)
     priv->switched_at = gf_now_ns();
 
     fuse_set_switching(priv, _gf_false);
-    fuse_news_ask(this);
+    fuse_folder_locks_resume();
+    fuse_news_ask(this, NULL);
     fuse_resume(this);
     if (!gf_timer_call_after(this->ctx, (struct timespec){LINGER_SECONDS, 0},
                              fuse_retire_graph, former))

@@ -23,6 +23,8 @@ fuse_pause(xlator_t *this, uint64_t patience);
 void
 fuse_resume(xlator_t *this);
 void
+fuse_drain_handles(xlator_t *this);
+void
 fuse_settle_handles(xlator_t *this);
 int
 fuse_reached_bricks(xlator_t *top);

@@ -188,12 +188,11 @@ fuse_meter_put(dict_t *change, char *key, uint64_t *numbers, int count)
 
 /* A request that has failed on such a set may still have had its effect. */
 static gf_boolean_t
-fuse_meter_lacks_a_set(xlator_t *top)
+fuse_meter_lacks_a_set(xlator_t *top, inode_t *meter)
 {
-    xlator_t *dht = top->graph->first;
+    xlator_t *dht = gf_dht_below(top);
+    xlator_t *home = gf_home_of(meter);
 
-    while (dht && strcmp(dht->type, "cluster/distribute"))
-        dht = dht->next;
     for (xlator_list_t *set = dht ? dht->children : NULL; set;
          set = set->next) {
         xlator_list_t alone = {set->xlator};
@@ -202,7 +201,7 @@ fuse_meter_lacks_a_set(xlator_t *top)
 
         for (; copy; copy = copy->next)
             majority += copy->xlator->is_connected ? 1 : -1;
-        if (majority < 0)
+        if (majority < 0 && gf_set_has(home, set->xlator))
             return _gf_true;
     }
     return _gf_false;
@@ -261,7 +260,7 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
     loc_t loc = {.inode = inode_ref(meter)};
     int ret = -ENOMEM;
 
-    ticket->has_doubt |= is_writing && fuse_meter_lacks_a_set(top);
+    ticket->has_doubt |= is_writing && fuse_meter_lacks_a_set(top, meter);
     if (reading->is_audited)
         fuse_meter_signal(reading, counters, ticket, is_writing, signals);
     else

@@ -39,6 +39,7 @@ typedef struct {
     struct list_head list;
     fuse_job_t expiry;
     inode_t *inode; /* with a reference; NULL without a lease */
+    xlator_t *home; /* of that inode */
     uint64_t since; /* it holds while nobody has changed the file after this */
     uint64_t grant_time;
     uint64_t read_grant_end; /* until then, the bricks recall it */

@@ -302,7 +302,7 @@ fuse_checks_taken_name(fuse_state_t *state)
 gf_boolean_t
 fuse_has_news(fuse_state_t *state)
 {
-    return fuse_news_are_from(state->this, state->wait.since);
+    return fuse_news_are_from(state->this, fuse_home(state), state->wait.since);
 }
 
 static void
@@ -352,7 +352,7 @@ fuse_checks_path(fuse_state_t *state)
         return _gf_false;
 
     /* The watch then holds by the time of the answer, which may be a folder. */
-    fuse_news_watch(state->this, fuse_scope(state));
+    fuse_news_watch(state);
     if (opcode == FUSE_LOOKUP)
         return _gf_false;
 
@@ -398,6 +398,6 @@ void
 fuse_finish_lock(fuse_state_t *state)
 {
     state->wait.since = gf_now_ns();
-    fuse_news_ask(state->this);
+    fuse_news_ask(state->this, fuse_home(state));
     fuse_check(state, fuse_lock_checked);
 }

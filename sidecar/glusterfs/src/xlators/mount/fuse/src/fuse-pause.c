@@ -76,11 +76,18 @@ fuse_break_if_lost(xlator_t *this, fd_t *base)
     return 0;
 }
 
+/* Sends the writes that are held back. */
+void
+fuse_drain_handles(xlator_t *this)
+{
+    fuse_each_handle(this, fuse_drain_handle);
+}
+
 /* Leaves nothing of the handles in their graph but the locks. */
 void
 fuse_settle_handles(xlator_t *this)
 {
-    fuse_each_handle(this, fuse_drain_handle);
+    fuse_drain_handles(this);
     fuse_follow_locks(this);
     fuse_each_handle(this, fuse_break_if_lost);
 }

@@ -107,20 +107,22 @@ fuse_reader_check(xlator_t *this, inode_t *inode)
 }
 
 static gf_boolean_t
-fuse_reader_is_due(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
+fuse_reader_is_due(xlator_t *this, fuse_node_t *node)
 {
     fuse_private_t *priv = this->private;
+    xlator_t *home = gf_home_of(node->watch.inode);
+    fuse_news_t news = fuse_news(home);
     uint64_t last = max(fuse_last_check(node), node->watch.check_start);
 
-    return !news->are_unknown && !fuse_is_taking_over &&
+    return !news.are_unknown && !fuse_is_taking_over &&
            gf_now_ns() + 2 * TICK >=
                last + fuse_nanoseconds(priv->attribute_timeout) &&
-           (news->are_late || node->watch.has_failed ||
-            fuse_last_change(node->watch.inode->gfid) >= last);
+           (news.are_late || node->watch.has_failed ||
+            fuse_last_change(node->watch.inode->gfid, home) >= last);
 }
 
 static void
-fuse_reader_review(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
+fuse_reader_review(xlator_t *this, fuse_node_t *node)
 {
     inode_t *inode = node->watch.inode;
     gf_boolean_t is_closed = _gf_false;
@@ -131,7 +133,7 @@ fuse_reader_review(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
         if ((is_closed = !node->readers)) {
             list_del(&node->watch.list);
             node->watch.inode = NULL;
-        } else if ((is_due = fuse_reader_is_due(this, node, news))) {
+        } else if ((is_due = fuse_reader_is_due(this, node))) {
             node->watch.is_checking = _gf_true;
             node->watch.check_start = gf_now_ns();
         }
@@ -144,20 +146,12 @@ fuse_reader_review(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
         node->watch.is_checking = _gf_false;
 }
 
-static void
-fuse_renew_news(xlator_t *this)
-{
-    if (gf_now_ns() >= fuse_news().heard + TICK)
-        fuse_news_ask(this);
-}
-
 static void *
 fuse_reader_thread(void *this)
 {
     struct list_head watched = {&watched, &watched};
     fuse_node_t *node = NULL;
     fuse_node_t *next = NULL;
-    fuse_news_t news;
 
     THIS = this;
     for (;;) {
@@ -168,18 +162,16 @@ fuse_reader_thread(void *this)
         pthread_mutex_unlock(&mutex);
 
         fuse_lazy_opens_send(this);
-        news = fuse_news();
         list_for_each_entry_safe(node, next, &watched, watch.list)
         {
-            fuse_reader_review(this, node, &news);
+            fuse_reader_review(this, node);
             if (fuse_await_checks()) {
                 fuse_lazy_opens_send(this);
-                fuse_renew_news(this);
-                news = fuse_news();
+                fuse_news_renew(this, TICK);
             }
         }
         if (!list_empty(&watched))
-            fuse_renew_news(this);
+            fuse_news_renew(this, TICK);
         gf_nanosleep(TICK);
     }
     return NULL;

@@ -25,7 +25,7 @@
 uint64_t
 fuse_folder_entry_expiry(fuse_state_t *state, inode_t *parent, const char *name)
 {
-    uint64_t expiry = fuse_news_watch(state->this, fuse_scope(state));
+    uint64_t expiry = fuse_news_watch(state);
 
     /* The news do not reach back any further. A listing may be read ahead. */
     if (gf_now_ns() > state->began + NAME_TIME ||
@@ -96,6 +96,7 @@ void
 fuse_finish_rename(fuse_state_t *state)
 {
     xlator_t *each = state->active_subvol->graph->first;
+    xlator_t *home = fuse_home(state);
 
     if (!IA_ISDIR(state->loc.inode->ia_type) ||
         fuse_is_uncached(state->this, IA_IFDIR)) {
@@ -104,7 +105,7 @@ fuse_finish_rename(fuse_state_t *state)
     }
     state->recall.pending = 1;
     for (; each; each = each->next) {
-        if (!strcmp(each->type, "protocol/client"))
+        if (!strcmp(each->type, "protocol/client") && gf_set_has(home, each))
             fuse_recall_wind(state, each);
     }
     fuse_recall_join(state);

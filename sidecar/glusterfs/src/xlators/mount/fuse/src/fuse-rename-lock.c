@@ -13,8 +13,8 @@
  * `mv a b/` and `mv b a/` lock no name in common, and a brick refuses the one
  * that comes second. So all bricks must get them in the same order.
  *
- * The lock is the scope's byte of the root, on the first replica set. The
- * rename of a folder needs all sets anyway. */
+ * The lock is the scope's byte of the root, on the folder's home. A spread
+ * folder has it on the first replica set: its rename needs all sets anyway. */
 
 #include "fuse-coherence.h"
 
@@ -24,7 +24,8 @@ static void
 fuse_wind_rename_lock(fuse_state_t *state, call_frame_t *frame, short type,
                       fop_inodelk_cbk_t done)
 {
-    xlator_t *set = fuse_first_set(state->active_subvol);
+    xlator_t *set = gf_home_of(state->loc.parent)
+                        ?: fuse_first_set(state->active_subvol);
     struct gf_flock range = {
         .l_type = type, .l_start = state->rename_lock.scope, .l_len = 1};
     loc_t root = {.path = "/", .inode = state->loc.parent->table->root};

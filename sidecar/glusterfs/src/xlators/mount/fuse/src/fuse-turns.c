@@ -61,14 +61,15 @@ typedef struct fuse_turns {
     uint64_t calm_rounds;
     uint64_t active_at;
     uint64_t filled_at;
+    xlator_t *home;      /* of its latest request */
+    uint64_t last_round; /* when it began */
+    uint64_t steered_at;
 } fuse_turns_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t woken;
 static fuse_turns_t scopes[GF_SCOPES];
 static struct list_head active = {&active, &active};
-static uint64_t last_round; /* when it began */
-static uint64_t steered_at;
 
 /* -- requests */
 
@@ -137,6 +138,7 @@ void
 fuse_take_turn(fuse_state_t *state, fuse_resume_fn_t resume)
 {
     uint64_t now = gf_now_ns();
+    xlator_t *home = fuse_home(state);
     fuse_turns_t *turns = NULL;
     gf_boolean_t waits = _gf_false;
 
@@ -154,6 +156,7 @@ fuse_take_turn(fuse_state_t *state, fuse_resume_fn_t resume)
         list_add(&turns->list, &active);
         pthread_cond_signal(&woken);
     }
+    turns->home = home;
     turns->active_at = now;
     waits = (!__fuse_has_room(turns) || !list_empty(&turns->waiting)) &&
             fuse_keep_payload(state);
@@ -229,7 +232,7 @@ __fuse_steer(fuse_turns_t *turns, fuse_news_t *news, uint64_t now)
     uint64_t load = max(news->load,
                         __fuse_fills_disk(turns, now) ? DISK_LOAD : 0);
     gf_boolean_t has_queue = load > 100;
-    uint64_t rate = turns->ended * GF_SEC_IN_NS / (now - steered_at + 1);
+    uint64_t rate = turns->ended * GF_SEC_IN_NS / (now - turns->steered_at + 1);
     gf_boolean_t is_starved = _gf_false;
 
     turns->rate = (3 * turns->rate + rate) / 4;
@@ -253,28 +256,22 @@ __fuse_steer(fuse_turns_t *turns, fuse_news_t *news, uint64_t now)
 
 /* Returns whether another round is needed soon. */
 static gf_boolean_t
-__fuse_review_windows(fuse_news_t *news, uint64_t now)
+__fuse_review_window(fuse_turns_t *turns, fuse_news_t *news, uint64_t now)
 {
-    gf_boolean_t is_new = news->heard != last_round;
     gf_boolean_t is_shared = news->active_scopes > 1 ||
                              active.next != active.prev;
-    gf_boolean_t is_busy = _gf_false;
-    fuse_turns_t *turns = NULL;
+    gf_boolean_t is_busy = turns->window || turns->peak > 1;
 
-    list_for_each_entry(turns, &active, list)
-    {
-        is_busy |= turns->window || turns->peak > 1;
-        if (is_new)
+    if (news->heard != turns->last_round) {
+        if (turns->last_round)
             __fuse_steer(turns, news, now);
-        /* A brick that hangs is no queue. */
-        if (!is_shared || now > news->heard + WINDOW_TIME ||
-            news->are_unknown || now > turns->filled_at + WINDOW_TIME)
-            turns->window = 0;
+        turns->last_round = news->heard;
+        turns->steered_at = now;
     }
-    if (is_new) {
-        last_round = news->heard;
-        steered_at = now;
-    }
+    /* A brick that hangs is no queue. */
+    if (!is_shared || now > news->heard + WINDOW_TIME || news->are_unknown ||
+        now > turns->filled_at + WINDOW_TIME)
+        turns->window = 0;
     return is_busy && is_shared;
 }
 
@@ -306,25 +303,31 @@ __fuse_give_turns(fuse_turns_t *turns, struct list_head *ready, uint64_t now)
 static void
 fuse_turns_tick(xlator_t *this)
 {
-    fuse_news_t news = fuse_news();
     uint64_t now = gf_now_ns();
     fuse_turns_t *turns = NULL;
-    gf_scopes_t recent = {0};
-    gf_boolean_t is_due = _gf_false;
+    xlator_t *due[GF_SCOPES];
+    fuse_news_t news;
+    int count = 0;
+    int i = 0;
 
     pthread_mutex_lock(&mutex);
-    is_due = __fuse_review_windows(&news, now);
     list_for_each_entry(turns, &active, list)
     {
+        news = fuse_news(turns->home);
         if (turns->active_at + 2 * TICK >= now)
-            gf_scopes_add(&recent, turns - scopes);
-        is_due |= turns->active_at >= news.heard &&
-                  now > news.heard + GF_ACTIVE_MS * MILLISECOND / 3;
+            fuse_news_note_active(turns - scopes, turns->home);
+        if (!__fuse_review_window(turns, &news, now) &&
+            (turns->active_at < news.heard ||
+             now <= news.heard + GF_ACTIVE_MS * MILLISECOND / 3))
+            continue;
+        for (i = 0; i < count && due[i] != turns->home; i++)
+            continue;
+        if (i == count)
+            due[count++] = turns->home;
     }
     pthread_mutex_unlock(&mutex);
-    fuse_news_note_active(&recent);
-    if (is_due)
-        fuse_news_ask(this);
+    while (count)
+        fuse_news_ask(this, due[--count]);
 }
 
 static void *

@@ -38,7 +38,8 @@ fuse_has_no_xattrs(fuse_state_t *state)
 {
     fuse_private_t *priv = state->this->private;
     uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
-    uint64_t heard = fuse_news().heard;
+    xlator_t *home = fuse_home(state);
+    uint64_t heard = fuse_news(home).heard;
     uint64_t no_xattrs_time = 0;
 
     WITH_NODE(node, state->this, state->loc.inode)
@@ -51,7 +52,7 @@ fuse_has_no_xattrs(fuse_state_t *state)
     if (state->began < no_xattrs_time + timeout)
         return _gf_true;
     if (state->began > heard + timeout / 2)
-        fuse_news_ask(state->this);
+        fuse_news_ask(state->this, home);
     return state->began < heard + timeout &&
-           fuse_last_change(state->loc.inode->gfid) < no_xattrs_time;
+           fuse_last_change(state->loc.inode->gfid, home) < no_xattrs_time;
 }

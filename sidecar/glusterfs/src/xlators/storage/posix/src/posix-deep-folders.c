@@ -18,8 +18,6 @@
 
 /* More than the folders whose paths one request uses at a time. */
 #define KEPT 16
-/* As in inode_path(). It also ends a circle of damaged handles. */
-#define MOST_LEVELS (PATH_MAX / 2)
 /* A folder's handle leads to its name below the handle of its parent. */
 #define PARENT_AT SLEN("../../00/00/")
 #define NAME_AT (PARENT_AT + UUID_CANONICAL_FORM_LEN + 1)
@@ -80,30 +78,43 @@ posix_keep_folder(uuid_t gfid, int fd)
     return kept->folders[0].fd = fd;
 }
 
-/* Reads the names from the folder up to the root. Returns how many, or -1. */
-static int
-posix_read_ancestors(xlator_t *this, uuid_t folder, char (*names)[NAME_MAX + 1])
+/* Reads a folder's name, and replaces its GFID by that of its parent. Returns
+ * -1 with errno if it cannot. */
+int
+posix_read_parent(xlator_t *this, uuid_t gfid, char *name)
 {
     struct posix_private *priv = this->private;
     char handle[POSIX_GFID_HASH2_LEN];
     char link[NAME_AT + NAME_MAX + 1];
+    char text[GF_UUID_BUF_SIZE];
     ssize_t size = 0;
+
+    snprintf(handle, sizeof(handle), "%02x/%s", gfid[1],
+             uuid_utoa_r(gfid, text));
+    size = readlinkat(priv->arrdfd[gfid[0]], handle, link, sizeof(link) - 1);
+    if (size < 0)
+        return -1;
+    link[size] = link[NAME_AT - 1] = '\0';
+    if (size <= NAME_AT || gf_uuid_parse(link + PARENT_AT, gfid)) {
+        errno = ELOOP;
+        return -1;
+    }
+    strcpy(name, link + NAME_AT);
+    return 0;
+}
+
+/* Reads the names from the folder up to the root. Returns how many, or -1. */
+static int
+posix_read_ancestors(xlator_t *this, uuid_t folder, char (*names)[NAME_MAX + 1])
+{
     int count = 0;
     uuid_t gfid;
 
     for (gf_uuid_copy(gfid, folder); !__is_root_gfid(gfid); count++) {
-        snprintf(handle, sizeof(handle), "%02x/%s", gfid[1], uuid_utoa(gfid));
-        size = readlinkat(priv->arrdfd[gfid[0]], handle, link,
-                          sizeof(link) - 1);
-        if (size < 0)
+        errno = ELOOP;
+        if (count == POSIX_MOST_LEVELS ||
+            posix_read_parent(this, gfid, names[count]))
             return -1;
-        link[size] = link[NAME_AT - 1] = '\0';
-        if (count == MOST_LEVELS || size <= NAME_AT ||
-            gf_uuid_parse(link + PARENT_AT, gfid)) {
-            errno = ELOOP;
-            return -1;
-        }
-        strcpy(names[count], link + NAME_AT);
     }
     return count;
 }
@@ -113,7 +124,7 @@ int
 posix_deep_folder(xlator_t *this, uuid_t gfid)
 {
     const int flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
-    char (*names)[NAME_MAX + 1] = malloc(MOST_LEVELS * sizeof(*names));
+    char (*names)[NAME_MAX + 1] = malloc(POSIX_MOST_LEVELS * sizeof(*names));
     int count = names ? posix_read_ancestors(this, gfid, names) : -1;
     int fd = count < 0 ? -1 : sys_open(POSIX_BASE_PATH(this), flags, 0);
 
