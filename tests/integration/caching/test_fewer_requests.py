@@ -10,6 +10,7 @@ from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for
+from tests.integration.sent_requests import Tally, in_rounds
 from tests.integration.sharing.pools import (
     CLIENT,
     CLIENTS,
@@ -43,8 +44,11 @@ def pool(tmp_path_factory):
 
 
 def each_costs(pool, side, steps):
-    asked = requests(pool, lambda: side.each(steps))
-    return {kind: round(count / TIMES) for kind, count in asked.items() if count > TIMES / 2}
+    """Returns the first client's usual rounds for each of `TIMES` operations, by kind."""
+    tally = Tally(pool.enter(A), "/m")
+    side.each(steps)
+    rounds = in_rounds(tally.requests().items(), TIMES)
+    return {kind: round(count) for kind, count in rounds.items() if count > 0.5}
 
 
 def succeeds(call):
@@ -58,11 +62,9 @@ def succeeds(call):
 
 
 def test_a_busy_folder_needs_no_lock_and_no_lookup_for_each_name(pool, start):
-    """The profile counts locks and marks that come with other requests, and the brick's own lookup of the
-    new name."""
     a = start(0)
-    needed = Counter(CREATE=1, FINODELK=1, FXATTROP=1, WRITE=1, RENAME=1, LOOKUP=1)
-    may_come_later = Counter(FINODELK=1, FXATTROP=1, RELEASE=1)
+    needed = Counter(create=1, write=1, rename=1)
+    may_come_later = Counter(fxattrop=1, release=1)
 
     def are_few():
         names = new_names(TIMES)
@@ -147,7 +149,7 @@ def test_the_removal_of_a_busy_folder_takes_no_lock(pool, start):
         ("call", "unlink", "d/f"),
         ("call", "rmdir", "d"),
     ]
-    assert_repeatable("the locks are few", lambda: each_costs(pool, a, cycle * TIMES).get("ENTRYLK") == 2)
+    assert_repeatable("the locks are few", lambda: each_costs(pool, a, cycle * TIMES).get("entrylk") == 1)
 
 
 def test_a_folder_goes_or_keeps_what_another_machine_puts_there(pool, start):
