@@ -35,16 +35,16 @@ def sealed(say: Say) -> None:
 
 
 ADJUSTABLE: Final[dict[str, Callable[[Say, Choice], None]]] = {
+    "peers": peers.report,
+    "peers-delayed": peers.report_delayed,
     "rounds": requests.report,
+    "two-sets": sets.report_programs,
     "snapshots": snapshots.report,
 }
 FIXED: Final[dict[str, Callable[[Say], None]]] = {
-    "peers": peers.report,
-    "peers-delayed": peers.report_delayed,
     "applications": applications.report,
     "round-trips": round_trips.report,
     "sets": sets.report,
-    "two-sets": sets.report_programs,
     "encryption": encrypted,
     "checksums": sealed,
     "checksum-passes": checksums.passes,
@@ -65,7 +65,7 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("parts", nargs="*", metavar="PART", help=", ".join([*ADJUSTABLE, *FIXED]))
     add = made.add_argument_group(f"for {', '.join(ADJUSTABLE)}").add_argument
     add("--only", nargs="+", default=(), metavar="WORD", help="a word of each row to measure, or `programs`")
-    add("--systems", nargs="+", default=(), metavar="NAME", help="the columns to measure")
+    add("--systems", nargs="+", default=(), metavar="NAME", help="the systems among the peers")
     add("--files", type=int, default=0, help="the size of the programs' tree, or of the snapshots'")
     add("--mebibytes", type=int, default=0, help="the size of the snapshots' large files together")
     add("--repeats", type=int, default=0, help="how often to measure each row")

@@ -1,19 +1,26 @@
-"""Measures ours, stock GlusterFS and the peers with three copies (`make bench`, `peers`, `peers-delayed`)."""
+"""Compares ours with other systems (`make bench`, `peers`, `peers-delayed`).
+
+The default stack meets MooseFS with two copies. With three copies, ours meets stock GlusterFS and all peers.
+"""
 
 from __future__ import annotations
 
 import os
 import subprocess
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
+from statistics import geometric_mean
 from typing import Final
 
 from gluster_sidecar import __version__
 
 from bench.comparison import chart, delay, tables, turns
 from bench.comparison.systems import (
+    DEFAULT,
     MOOSEFS,
+    MOOSEFS_PAIR,
     OURS,
     RELEASED,
     STOCK,
@@ -23,8 +30,8 @@ from bench.comparison.systems import (
     moosefs,
     seaweedfs,
 )
-from bench.comparison.turns import Load, Player, Size
-from bench.comparison.workloads import ALL_PROGRAMS, LARGE_READ, LARGE_WRITE, OPERATIONS, SYNCED_CREATE
+from bench.comparison.turns import Choice, Load, Player, Size
+from bench.comparison.workloads import ALL_PROGRAMS, LARGE_READ, LARGE_WRITE, OPERATIONS, ROWS, SYNCED_CREATE
 from bench.pool import ROOT
 from lab.errors import LabError
 
@@ -32,6 +39,8 @@ Say = Callable[[str], None]
 Systems = Mapping[str, Callable[[], AbstractContextManager[Mounts]]]
 
 SYSTEMS: Final[Systems] = {
+    DEFAULT: gluster.default,
+    MOOSEFS_PAIR: partial(moosefs.mounted, copies=2),
     OURS: gluster.ours,
     RELEASED: gluster.released,
     STOCK: gluster.unpatched,
@@ -39,8 +48,10 @@ SYSTEMS: Final[Systems] = {
     "CephFS": cephfs.mounted,
     "SeaweedFS": seaweedfs.mounted,
 }
-SIZE: Final = Size(files=200, mebibytes=128, tree_files=200, rounds=3)
-DELAYED_SIZE: Final = Size(files=100, mebibytes=64, tree_files=100, rounds=3)
+PAIR: Final = (DEFAULT, MOOSEFS_PAIR)
+"""The systems with two copies."""
+SIZE: Final = Size(files=200, mebibytes=128, tree_files=1000, rounds=3)
+DELAYED_SIZE: Final = Size(files=100, mebibytes=64, tree_files=1000, rounds=3)
 ROUND_TRIP_SECONDS: Final = 0.0005
 CHART: Final = ROOT / "build/peers.svg"
 MEAN: Final = "operations, geometric mean"
@@ -48,19 +59,25 @@ PROGRAMS_MEAN: Final = "programs, geometric mean"
 DISTURBING_CORES: Final = 0.1
 
 
-def report(say: Say, size: Size = SIZE, picture: Path = CHART) -> None:
-    """Prints the tables and writes the chart. Raises LabError."""
-    with turns.load_of(size) as load, started(SYSTEMS, say) as players:
-        found = _measure(load, players, "no delay between machines", say)
-    title = f"Speed of {__version__} with three copies and FUSE clients, median of {size.rounds} rounds"
-    picture.parent.mkdir(exist_ok=True)
-    picture.write_text(chart.svg(title, ratios(found), MEAN, PROGRAMS_MEAN))
+def report(say: Say, choice: Choice, picture: Path = CHART) -> None:
+    """Prints the tables, and writes the chart if all rows are measured. Raises LabError."""
+    size = choice.size(SIZE)
+    with turns.load_of(size, choice.rows(ROWS)) as load, started(chosen(choice), say) as players:
+        found = _three_copies(_measure(load, players, "no delay between machines", say))
+    if found and not choice.only:
+        title = f"Speed of {__version__} with three copies and FUSE clients, median of {size.rounds} rounds"
+        picture.parent.mkdir(exist_ok=True)
+        picture.write_text(chart.svg(title, ratios(found), MEAN, PROGRAMS_MEAN))
 
 
-def report_delayed(say: Say, size: Size = DELAYED_SIZE) -> None:
+def report_delayed(say: Say, choice: Choice) -> None:
     """Raises LabError."""
-    with turns.load_of(size) as load, started(SYSTEMS, say) as players, ExitStack() as relays:
-        first = players[STOCK].mounts.machines
+    with (
+        turns.load_of(choice.size(DELAYED_SIZE), choice.rows(ROWS)) as load,
+        started(chosen(choice), say) as players,
+        ExitStack() as relays,
+    ):
+        first = next(iter(players.values())).mounts.machines
         direct = delay.throughput(first)
         seconds = delay.holding_time(first, ROUND_TRIP_SECONDS)
         for player in players.values():
@@ -72,7 +89,19 @@ def report_delayed(say: Say, size: Size = DELAYED_SIZE) -> None:
     say(
         f"One TCP stream carries {relayed:,.0f} MiB a second through the relay, and {direct:,.0f} without it."
     )
-    say(relay_verdict(found, relayed) + "\n")
+    if {LARGE_WRITE, LARGE_READ} <= {*load.rows}:
+        say(relay_verdict(found, relayed) + "\n")
+
+
+def chosen(choice: Choice) -> Systems:
+    """Returns the named systems, or all but the last release. Raises LabError."""
+    names = {*choice.systems} or SYSTEMS.keys() - {RELEASED}
+    if unknown := names - SYSTEMS.keys():
+        raise LabError(f"{min(unknown)} is no system; the systems are {', '.join(SYSTEMS)}")
+    for group, needed in ((PAIR, PAIR), (SYSTEMS.keys() - PAIR, (OURS, STOCK))):
+        if names & {*group} and not names >= {*needed}:
+            raise LabError(f"{min(names & {*group})} is compared only beside {' and '.join(needed)}")
+    return {name: start for name, start in SYSTEMS.items() if name in names}
 
 
 @contextmanager
@@ -85,7 +114,7 @@ def started(systems: Systems, say: Say) -> Iterator[dict[str, Player]]:
             try:
                 players[name] = Player(running.enter_context(start()))
             except (LabError, TimeoutError, subprocess.SubprocessError) as error:
-                if name in (OURS, STOCK):
+                if name in (DEFAULT, OURS, STOCK):
                     raise
                 say(f"{name} is left out: {error}")
         yield players
@@ -95,25 +124,43 @@ def _measure(load: Load, players: Mapping[str, Player], network: str, say: Say) 
     turns.play(load, list(players.values()))
     found, size = {name: player.medians() for name, player in players.items()}, load.size
     say(
-        f"Release {__version__}, three copies, {network},"
-        f" {size.files} files of 4 KiB and one of {size.mebibytes} MiB,"
+        f"Release {__version__}, {network}, {size.files} files of 4 KiB and one of {size.mebibytes} MiB,"
         f" median of {size.rounds} rounds, Linux {os.uname().release} on {os.cpu_count()} cores:\n"
     )
-    say(tables.rates("operations a second", found, OPERATIONS))
-    say(tables.rates(f"files a second, in a tree of {size.tree_files}", found, _programs(found)))
-    say("\n".join(summary(found)) + "\n")
-    means = (tables.mean_ratio(found, OURS, name, OPERATIONS) for name in found)
+    operations, programs = ([row for row in own if row in load.rows] for own in (OPERATIONS, ALL_PROGRAMS))
+    three = _three_copies(found)
+    for unit, rows in (
+        ("operations a second", operations),
+        (f"files a second, in a tree of {size.tree_files:,}", programs),
+    ):
+        if rows and found.keys() >= {*PAIR}:
+            say(of_two_copies(unit, found, rows))
+        if rows and three:
+            say(tables.rates(unit, three, rows))
+    if programs and three:
+        say("\n".join(summary(three)) + "\n")
     at_rest = {name: player.cores_at_rest() for name, player in players.items()}
-    rows = (
+    facts = (
         ["version", *(player.mounts.version for player in players.values())],
-        [f"{OURS} : this, geometric mean of the operations", *(f"{mean:.2f}" for mean in means)],
         ["% of a core used between its turns", *(f"{100 * cores:.1f}" for cores in at_rest.values())],
     )
-    say(tables.markdown(["system", *players], rows))
+    say(tables.markdown(["system", *players], facts))
     for name, cores in at_rest.items():
         if cores > DISTURBING_CORES:
             say(f"{name} kept working between its turns, which may have slowed the others.")
     return found
+
+
+def _three_copies(found: tables.Found) -> tables.Found:
+    return {name: rates for name, rates in found.items() if name not in PAIR}
+
+
+def of_two_copies(unit: str, found: tables.Found, rows: Sequence[str]) -> str:
+    """Returns the table of the default stack."""
+    gains = {row: found[DEFAULT][row] / found[MOOSEFS_PAIR][row] for row in rows}
+    body = [[row, *(f"{found[name][row]:,.0f}" for name in PAIR), f"{gains[row]:.2f}"] for row in rows]
+    body.append(["geometric mean", "", "", f"{geometric_mean(gains.values()):.2f}"])
+    return tables.markdown([unit, "the default stack", "MooseFS with two copies", "ratio"], body)
 
 
 def _programs(rates: tables.Found) -> list[str]:

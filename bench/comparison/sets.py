@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from statistics import geometric_mean
 from typing import Final
 
 from bench.comparison import delay, single_changes, tables, turns
 from bench.comparison.systems import Mounts, gluster
-from bench.comparison.turns import PYTHON, Player, Size
+from bench.comparison.turns import PYTHON, Choice, Player, Size
 from bench.comparison.workloads import ALL_PROGRAMS, OPERATIONS
 from lab import rootfs
 
@@ -23,6 +23,7 @@ ELSEWHERE: Final = (*NAMES, "chmod")
 here too."""
 SIZE: Final = Size(files=300, mebibytes=128, tree_files=1, rounds=3)
 PROGRAMS_SIZE: Final = Size(files=200, mebibytes=0, tree_files=200, rounds=3)
+CLAIMS: Final = 4
 ROUND_TRIPS_SECONDS: Final = (0.001, 0.004)
 """With longer ones a folder's lock is idle for too long to be kept, and the two times count different
 steps."""
@@ -57,19 +58,45 @@ def report(say: Callable[[str], None], size: Size = SIZE, changes: int = CHANGES
     say(tables.by_layout("serial round trips", waits, NAMES, decimals=1))
 
 
-def report_programs(say: Callable[[str], None], size: Size = PROGRAMS_SIZE) -> None:
-    """Compares ours on two sets with one. Raises LabError."""
+def report_programs(say: Callable[[str], None], choice: Choice) -> None:
+    """Compares the default stack on several sets with one: for one PVC, and for some at once. Raises
+    LabError."""
+    size, counts = choice.size(PROGRAMS_SIZE), [sets for sets in SETS if sets <= (choice.sets or max(SETS))]
     with (
-        turns.load_of(size, ALL_PROGRAMS) as load,
-        gluster.Ours.running(rootfs.image(), tuple(range(1, 2 * COPIES + 1))) as pool,
+        turns.load_of(size, choice.rows(ALL_PROGRAMS)) as load,
+        gluster.Default.running(rootfs.image(), gluster.default_servers(max(counts))) as pool,
     ):
-        players = {_layout(sets): Player(pool.volume(sets, COPIES)) for sets in (1, 2)}
-        turns.play(load, list(players.values()))
-    one, two = (player.medians() for player in players.values())
-    ratios = {row: two[row] / one[row] for row in load.rows}
-    rows = [[row, f"{one[row]:,.0f}", f"{two[row]:,.0f}", f"{ratios[row]:.2f}"] for row in ratios]
-    rows.append(["geometric mean", "", "", f"{geometric_mean(ratios.values()):.2f}"])
-    say(tables.markdown([f"files a second, in a tree of {size.tree_files}", *players, "ratio"], rows))
+        volumes = {sets: pool.volume(sets, COPIES, CLAIMS) for sets in counts}
+        alone = {sets: Player(mounts) for sets, mounts in volumes.items()}
+        together = {sets: Player(volumes[sets], claims=CLAIMS) for sets in counts[:2]}
+        turns.play(load, [*alone.values()])
+        turns.play(load, [*together.values()])
+    say(
+        f"Two copies, a witness and TLS, a tree of {size.tree_files} files, median of {size.rounds} rounds:\n"
+    )
+    for unit, players in (("one PVC", alone), (f"{CLAIMS} PVCs at once", together)):
+        rates = {sets: player.medians() for sets, player in players.items()}
+        say(against_one_set(f"files a second, {unit}", rates, load.rows))
+
+
+def against_one_set(unit: str, rates: Mapping[int, Mapping[str, float]], rows: Sequence[str]) -> str:
+    """Returns a table of the rates by the number of sets.
+
+    >>> against_one_set("files", {1: {"tar": 4}, 2: {"tar": 3}}, ["tar"]).splitlines()[::2]
+    ['| files | 1 x 2 | 2 x 2 | 2 sets : 1 |', '| tar | 4 | 3 | 0.75 |']
+    """
+    ratios = {sets: {row: rates[sets][row] / rates[1][row] for row in rows} for sets in rates if sets > 1}
+    body = [
+        [
+            row,
+            *(f"{own[row]:,.0f}" for own in rates.values()),
+            *(f"{own[row]:.2f}" for own in ratios.values()),
+        ]
+        for row in rows
+    ]
+    means = (f"{geometric_mean(own.values()):.2f}" for own in ratios.values())
+    body.append(["geometric mean", *[""] * len(rates), *means])
+    return tables.markdown([unit, *map(_layout, rates), *(f"{sets} sets : 1" for sets in ratios)], body)
 
 
 def _layout(sets: int) -> str:

@@ -8,8 +8,10 @@ import secrets
 import sys
 import time
 from collections.abc import Collection, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from statistics import median
 from typing import Final
@@ -112,6 +114,8 @@ class Player:
 
     mounts: Mounts
     rows: Collection[str] = workloads.ROWS
+    claims: int = 1
+    """So many run each step at once. The rates are those of all together."""
     rates: dict[str, list[float]] = field(default_factory=dict)
     rested_seconds: float = 0.0
     rested_processor_seconds: float = 0.0
@@ -128,11 +132,23 @@ class Player:
             time.sleep(max(0.0, since + rest - time.monotonic()))
             self.rested_seconds += time.monotonic() - since
             self.rested_processor_seconds += machines.processor_seconds() - spent
-        for step, (count, seconds) in load.run(self.mounts, folder, steps).items():
+        for step, (count, seconds) in self._run(load, folder, steps).items():
             self.rates.setdefault(step, []).append(count / seconds)
         # Otherwise the kernel would write this system's data in the turn of the next.
         machines.sync_disks()
         self._rests_since = (time.monotonic(), machines.processor_seconds())
+
+    def _run(self, load: Load, folder: str, steps: Sequence[str]) -> dict[str, tuple[int, float]]:
+        if self.claims == 1:
+            return load.run(self.mounts, folder, steps)
+        found, mounts = {}, [self.mounts.of_claim(number) for number in range(self.claims)]
+        with ThreadPoolExecutor(self.claims) as threads:
+            for step in steps:
+                done = [
+                    one[step] for one in threads.map(partial(load.run, folder=folder, steps=[step]), mounts)
+                ]
+                found[step] = sum(count for count, _ in done), max(seconds for _, seconds in done)
+        return found
 
     def medians(self) -> dict[str, float]:
         """Operations a second, by row."""
@@ -140,7 +156,7 @@ class Player:
 
     def cores_at_rest(self) -> float:
         """Returns how much CPU the machines used between this player's turns."""
-        return self.rested_processor_seconds / self.rested_seconds
+        return self.rested_processor_seconds / (self.rested_seconds or 1)
 
 
 def play(

@@ -149,6 +149,24 @@ def test_a_peer_that_cannot_be_had_is_left_out_with_one_line():
     assert said == ["peer is left out: it is not on the PATH"]
 
 
+def test_the_default_stack_is_compared_with_moosefs_of_two_copies():
+    found = {**FOUND, "default": FOUND["ours"], "MooseFS-2": FOUND["peer"]}
+    assert peers.of_two_copies("a second", found, ["create", "delete"]).splitlines()[2:] == [
+        "| create | 800 | 1,600 | 0.50 |",
+        "| delete | 2,000 | 250 | 8.00 |",
+        "| geometric mean |  |  | 2.00 |",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("names", "words"),
+    [(["ceph"], "ceph is no system"), (["default"], "and MooseFS-2"), (["MooseFS"], "ours and stock")],
+)
+def test_a_choice_of_systems_that_gives_no_table_is_refused(names, words):
+    with pytest.raises(LabError, match=words):
+        peers.chosen(turns.Choice(systems=names))
+
+
 def test_there_is_no_comparison_without_stock():
     with pytest.raises(LabError), peers.started({"stock": missing}, print):
         pass

@@ -1,20 +1,24 @@
 """Starts each file system on machines of its own, and mounts it twice through FUSE.
 
-A peer has its default settings, except for three copies and what a small cluster needs to start.
+A peer has its default settings, except for the number of copies and what a small cluster needs to start.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from bench.comparison.systems.as_driver import claim_point
 from bench.machines import CLIENT, Machines, wait_for
 
 OURS: Final = "ours"
 RELEASED: Final = "last release"
 STOCK: Final = "stock"
 MOOSEFS: Final = "MooseFS"
+DEFAULT: Final = "default"
+"""Ours as users get it: two copies, a witness and TLS."""
+MOOSEFS_PAIR: Final = "MooseFS-2"
 THREE: Final = (1, 2, 3)
 POINTS: Final = ("/mnt/here", "/mnt/there")
 
@@ -29,6 +33,10 @@ class Mounts:
     there: str = POINTS[1]
     clients: tuple[str, ...] = ()
     """Where the driver's clients show the whole volume."""
+
+    def of_claim(self, number: int) -> Mounts:
+        """Returns the mounts of a further claim of the same clients. The first claim is number 0."""
+        return replace(self, here=claim_point(self.here, number), there=claim_point(self.there, number))
 
 
 def await_mount(machines: Machines, point: str) -> None:

@@ -1,10 +1,10 @@
 """Provisions and mounts a claim on a machine, with the package of that machine's release.
 
     python3 as_driver.py options COPIES [witnesses]
-    python3 as_driver.py hold VOLUME POINT...
+    CLAIMS=N python3 as_driver.py hold VOLUME POINT...
 
-`options` prints the volume options of a default stack as JSON. `hold` mounts one new claim at each point,
-with a client of its own, and stays. The last release runs its own copy of this file.
+`options` prints the volume options of a default stack as JSON. `hold` starts a client for each point,
+mounts N new claims through each, and stays. The last release runs its own copy of this file.
 """
 
 from __future__ import annotations
@@ -41,27 +41,33 @@ def options(copies: int, has_witnesses: bool) -> dict[str, str]:
     }
 
 
-def hold(volume: str, points: Sequence[str]) -> None:
+def claim_point(point: str, number: int) -> str:
+    return f"{point}-{number}" if number else point
+
+
+def hold(volume: str, count: int, points: Sequence[str]) -> None:
     PLACE.mkdir(exist_ok=True)
-    use = Use("", volume, _provision(volume))
-    clients = {point: _start(Path(point).name, use) for point in points}
-    for point, client in clients.items():
-        shown = bind_mount.ask(client.place, {point: use}, [point], PATIENCE_SECONDS, client.turn)
-        if refusal := shown[point].refusal:
-            raise refusal
+    uses = [Use("", volume, folder) for folder in _provision(volume, count)]
+    for point in points:
+        client = _start(Path(point).name, uses[0])
+        wanted = {claim_point(point, number): use for number, use in enumerate(uses)}
+        for shown in bind_mount.ask(client.place, wanted, [*wanted], PATIENCE_SECONDS, client.turn).values():
+            if shown.refusal:
+                raise shown.refusal
     signal.pause()
 
 
-def _provision(volume: str) -> str:
-    """Returns the new claim's folder."""
+def _provision(volume: str, count: int) -> list[str]:
+    """Returns the new claims' folders."""
     controller = _start(f"{volume}-controller", Use("", volume, claims.FOLDER))
     (root := controller.place / claims.FOLDER).mkdir()
     store = Store(root)
     store.load()
     provisioner = Provisioner(store, Copies(store, 1, _now, lambda: True), 0, _now)
-    record = provisioner.create(Record("pvc-bench", CLAIM_BYTES, _now()), PATIENCE_SECONDS)
+    wanted = (Record(f"pvc-bench-{number}", CLAIM_BYTES, _now()) for number in range(count))
+    records = [provisioner.create(record, PATIENCE_SECONDS) for record in wanted]
     controller.stop()
-    return claims.directory(record.id)
+    return [claims.directory(record.id) for record in records]
 
 
 def _start(key: str, use: Use) -> Client:
@@ -79,4 +85,4 @@ if __name__ == "__main__":
     if sys.argv[1] == "options":
         print(json.dumps(options(int(sys.argv[2]), "witnesses" in sys.argv)))
     else:
-        hold(sys.argv[2], sys.argv[3:])
+        hold(sys.argv[2], int(os.environ["CLAIMS"]), sys.argv[3:])

@@ -44,17 +44,18 @@ class Stock(Pool):
 class Ours(Pool):
     """The product's daemon, the options of a default stack, and a claim that the driver's code mounts."""
 
-    def volume(self, sets: int, copies: int) -> Mounts:
+    def volume(self, sets: int, copies: int, claims: int = 1) -> Mounts:
         volume = volume_name(sets, copies)
         program = self._checkout() / Path(as_driver.__file__).relative_to(ROOT)
         shutil.copy(program, self.seen_from_here(DRIVER))
-        driver = ("env", "PYTHONDONTWRITEBYTECODE=1", "python3", DRIVER)
+        driver = ("env", "PYTHONDONTWRITEBYTECODE=1", f"CLAIMS={claims}", "python3", DRIVER)
         layout = (str(copies), *(["witnesses"] if self.has_witnesses else []))
         self.create(volume, json.loads(self.inside(CLIENT, *driver, "options", *layout)), sets, copies)
         mounts = _mounts(self, volume)
         self.spawn(CLIENT, *driver, "hold", volume, mounts.here, mounts.there)
         try:
-            await_mount(self, mounts.there)
+            for number in range(claims):
+                await_mount(self, mounts.of_claim(number).there)
         except LabError as error:
             error.add_note(self.inside(CLIENT, "cat", "/var/log/spawned"))
             raise

@@ -1,4 +1,4 @@
-"""MooseFS with three chunk servers and one master, whose metadata has no second copy."""
+"""MooseFS with a chunk server for each copy, and one master, whose metadata has no second copy."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
-from bench.comparison.systems import POINTS, THREE, Mounts, debian_version
+from bench.comparison.systems import POINTS, Mounts, debian_version
 from bench.machines import CLIENT, Machines
 from lab import peers
 
@@ -28,13 +28,13 @@ mfschunkserver start
 
 
 @contextmanager
-def mounted() -> Iterator[Mounts]:
-    with Machines.running(peers.moosefs(), THREE) as machines:
+def mounted(copies: int = 3) -> Iterator[Mounts]:
+    with Machines.running(peers.moosefs(), tuple(range(1, copies + 1))) as machines:
         machines.inside(1, "sh", "-ec", MASTER)
-        for number in THREE:
+        for number in machines.servers:
             machines.inside(number, "sh", "-ec", CHUNK_SERVER)
         machines.inside(CLIENT, "mkdir", *POINTS)
         for point in POINTS:
             machines.inside(CLIENT, "mfsmount", "-H", "s1", point)
-        machines.inside(CLIENT, "mfssetsclass", "3CP", POINTS[0])
+        machines.inside(CLIENT, "mfssetsclass", f"{copies}CP", POINTS[0])
         yield Mounts(machines, debian_version(machines, "moosefs-master"))
