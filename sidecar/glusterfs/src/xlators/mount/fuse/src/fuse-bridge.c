@@ -4443,6 +4443,7 @@ fuse_opendir_and_stat(fuse_state_t *state)
     dict_t *xdata = dict_new();
 
     if (frame && xdata && !dict_set_int8(xdata, GF_CONTENT_VERSION, 0) &&
+        !fuse_set_key(state, GF_CHECKED_BESIDE) &&
         (beside = get_call_frame_for_req(state, GF_FOP_STAT))) {
         frame->root->state = beside->root->state = state;
         state->open.frame = frame;
