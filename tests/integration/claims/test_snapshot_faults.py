@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 from contextlib import suppress
+from itertools import product
 
 import pytest
 from gluster_sidecar.claims.copies.engine import steps
@@ -102,6 +103,23 @@ def test_a_brick_leaves(series, monkeypatch):
     check_on_both_copies(series, second)
 
 
+def test_a_copy_has_missed_a_write_of_the_source(series):
+    series.rig.volume("heal", "disable")
+    try:
+        series.rig.leave(1)
+        for name in ("a/large", "b/large"):
+            save(series.files / name, b"missed", MIB)
+        os.utime(series.files / "a/large", ns=(0, (series.path(series.first) / "a/large").stat().st_mtime_ns))
+        series.rig.come_back(1)
+        second = series.take()
+    finally:
+        series.rig.volume("heal", "enable")
+    assert series.rig.heal()
+    series.check()
+    for node, name in product((1, 2), ("a/large", "b/large")):
+        assert (series.on(node, second) / name).read_bytes()[MIB:].startswith(b"missed")
+
+
 def test_the_disks_fill_up(series, monkeypatch):
     fillers, request = [series.rig.files(node) / "data/filler" for node in (1, 2)], series.request()
 
@@ -156,12 +174,10 @@ def test_thirty_snapshots_fit_also_after_a_refill_and_a_shrink(rig, monkeypatch)
     assert len(series.shared(taken[-1], series.take())) == FILES
     leaving = (f"{host(node)}:/data/{name}" for node, name in rig.bricks[:3])
     removal = ("volume", "remove-brick", "data", *leaving)
-    for _ in range(2):  # as the leader does if files are left
-        run_to_end(rig, removal)
-        if not series.stored(rig.bricks[0]):
-            break
-        rig.gluster(1, *removal, "stop")
-    rig.gluster(1, *removal, "commit")
+    run_to_end(rig, removal)
+    # A move that lacks a name counts as failed, until the last name is found. So the leader does the same.
+    assert not series.stored(rig.bricks[0])
+    rig.gluster(1, *removal, "force")
     del rig.bricks[:3]
     rig.await_bricks()
     check()
