@@ -84,6 +84,17 @@ class Bricks:
             return None
         return {brick: page.run for brick, page in pages.items() if page}
 
+    def can_share(self) -> bool:
+        """Whether the client and all bricks that run can let snapshots share files."""
+        if (runs := self.runs()) is None:
+            return False
+        try:
+            return all(self._get(f"sharing/{brick}") for brick in runs)
+        except OSError as error:
+            if error.errno != errno.EOPNOTSUPP:
+                raise
+            return False
+
     def has_outage(self) -> bool:
         """Whether most bricks of a replica set are down. False if the client refuses to tell."""
         if (runs := self.runs()) is None:

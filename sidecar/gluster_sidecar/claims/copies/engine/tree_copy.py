@@ -76,7 +76,7 @@ class TreeCopy:
             stack.callback(sources.trim, 0)
             stack.callback(copy.folders.trim, 0)
             links = None
-            if former and writer.is_fast:
+            if former and writer.bricks.can_share():
                 folders = Folders(self.manifest, {top: former.files}, is_source=False)
                 stack.callback(folders.trim, 0)
                 links = Former(former, folders, links_in_batches=writer.has_all_bricks)

@@ -78,7 +78,8 @@ typedef struct __attribute__((packed)) {
 /* An attribute of a file that several snapshots share: "NAMES GENERATION". It
  * has so many names in each of them, and the first had that generation. Its
  * times stay as they are, and ia_rdev has NAMES, which mounts show as its link
- * count. In a batch, a record that begins with it adds a name to that GFID. */
+ * count. In a batch, a record that begins with it adds a name to that GFID.
+ * A brick that knows all this has the key in its replies to GF_IPC_JOURNAL. */
 #define GF_BULK_SHARED "trusted.glusterfs.shared"
 #define GF_BULK_SHOWN_LINKS(attr) \
     (IA_ISREG((attr)->ia_type) ? (attr)->ia_rdev : 0)

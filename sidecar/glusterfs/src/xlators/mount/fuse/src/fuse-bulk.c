@@ -13,6 +13,7 @@
  *   get bricks/                  their names, a line for each set
  *   get room/                    "SIZE FREE" in bytes, a line for each set
  *   get journal/BRICK/POSITION   see bulk.h
+ *   get sharing/BRICK            succeeds if it knows GF_BULK_SHARED
  *   get sync/BRICK               nothing, once its disk has all
  *   get count/BRICK/POSITION     see bulk.h; only for a claim that is removed
  *   get remove/BRICK             the same
@@ -110,8 +111,9 @@ fuse_bulk_brick(fuse_bulk_t *call)
     return brick && !brick->children ? brick : NULL;
 }
 
+/* Answers with that key of the brick's reply. */
 static int
-fuse_bulk_journal(fuse_bulk_t *call)
+fuse_bulk_ask_journal(fuse_bulk_t *call, char *key)
 {
     xlator_t *brick = fuse_bulk_brick(call);
     dict_t *request = call->state->xdata;
@@ -124,13 +126,25 @@ fuse_bulk_journal(fuse_bulk_t *call)
     ret = dict_set_uint64(request, GF_JOURNAL,
                           strtoull(call->arguments ?: "0", NULL, 10))
               ?: syncop_ipc(brick, GF_IPC_JOURNAL, request, &reply);
-    if (!ret && reply && (bytes = dict_get_sizen(reply, GF_JOURNAL))) {
+    if (!ret && reply && (bytes = dict_get(reply, key))) {
         call->length = min(bytes->len, GF_BULK_BYTES);
         memcpy(call->reply, bytes->data, call->length);
     }
     if (reply)
         dict_unref(reply);
     return ret ?: (bytes ? 0 : -EOPNOTSUPP);
+}
+
+static int
+fuse_bulk_journal(fuse_bulk_t *call)
+{
+    return fuse_bulk_ask_journal(call, GF_JOURNAL);
+}
+
+static int
+fuse_bulk_sharing(fuse_bulk_t *call)
+{
+    return fuse_bulk_ask_journal(call, GF_BULK_SHARED);
 }
 
 static int
@@ -200,6 +214,7 @@ static const struct {
     {"bricks", FUSE_GETXATTR, fuse_bulk_bricks},
     {"room", FUSE_GETXATTR, fuse_bulk_room},
     {"journal", FUSE_GETXATTR, fuse_bulk_journal},
+    {"sharing", FUSE_GETXATTR, fuse_bulk_sharing},
     {"sync", FUSE_GETXATTR, fuse_bulk_sync},
     {"count", FUSE_GETXATTR, fuse_bulk_count},
     {"remove", FUSE_GETXATTR, fuse_bulk_remove},

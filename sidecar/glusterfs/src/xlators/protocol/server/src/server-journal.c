@@ -254,7 +254,8 @@ server_journal_reply(call_frame_t *frame)
         length = __server_journal_read(position, bytes);
         pthread_mutex_unlock(&mutex);
     }
-    if (length && !dict_set_bin(reply, GF_JOURNAL, bytes, length))
+    if (length && !dict_set_int8(reply, GF_BULK_SHARED, 1) &&
+        !dict_set_bin(reply, GF_JOURNAL, bytes, length))
         return reply;
     GF_FREE(bytes);
     if (reply)
