@@ -5,18 +5,21 @@ import random
 import signal
 import subprocess
 import sys
-from contextlib import suppress
+from contextlib import closing, suppress
 from itertools import product
 
 import pytest
 from gluster_sidecar.claims.copies.engine import steps
+from gluster_sidecar.claims.copies.engine.tree_copy import TreeCopy
 from gluster_sidecar.claims.provisioner import NOT_PROMISED
+from gluster_sidecar.claims.store import homes
 from gluster_sidecar.contract.refusal import Refusal
 
 from tests.integration.claims.provisioned import MIB
 from tests.integration.claims.series import Series, save, with_links
 from tests.integration.default_stack import default_stack
 from tests.integration.rebalance.moves import run_to_end
+from tests.integration.replica_sets.homed import HOMES
 from tests.simulation.pool import host
 from tests.waiting import wait_for
 
@@ -205,3 +208,19 @@ def test_large_files_of_a_spread_pvc_stay_on_their_sets(tmp_path, monkeypatch):
         first = series.take()
         assert with_links(series.path(first)) == with_links(series.files)
         assert len(series.shared(first, series.take())) == 12
+
+
+def test_a_copy_to_another_home_notices_a_change_of_its_source(tmp_path):
+    with default_stack(tmp_path, sets=2, options=HOMES, is_packed=True, disk_size="1G") as rig:
+        root = rig.provisioner.store.root
+        source, draft = root / "pvc-source", root / "pvc-clone"
+        for folder, place in zip((source, draft), homes.sets(root), strict=True):
+            homes.create(folder, homes.Home(place.name, folder.name))
+        (source / "data").mkdir()
+        save(source / "data/large", random.randbytes(MIB))
+        with closing(TreeCopy(source / "data", draft / "data", draft)) as copy:
+            assert any(copy.make_pass(lambda _: None) for _ in range(3))
+            save(source / "data/large", b"changed")
+            assert any(copy.make_pass(lambda _: None) for _ in range(3))
+            copy.finish(lambda _: None)
+        assert with_links(draft / "data") == with_links(source / "data")

@@ -129,7 +129,8 @@ class Job:
         return None
 
     def _is_on_one_set(self) -> bool:
-        return len(Bricks(self._folder).sets()) == 1
+        sets = Bricks(self._folder).sets()
+        return len(sets) == 1 and sets == Bricks(self._copies.store.folder(self.former)).sets()
 
     def _copy(self, copier: TreeCopy) -> datetime:
         copier.after_step = lambda: self._note_progress(copier)

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims.store import tree
+from gluster_sidecar.claims.store.bricks import Bricks
 
 from . import ranges
 from .backlog import Backlog, Task, Work
@@ -83,7 +84,9 @@ class TreeCopy:
             pool = stack.enter_context(ThreadPoolExecutor(THREADS, "copy"))
             stamp = _same_stamp if is_still else tree.stamp
             self._steps = Steps(self.manifest, self.backlog, sources, copy, writer, pool, stamp, links)
-            self._journal = Journal(writer.bricks, self.manifest.noted("positions") or {})
+            # The source may have another home than the copy, and so other bricks.
+            watched = Bricks(Path(tree.path_of(stack.enter_context(tree.opened(source.parent, ())))))
+            self._journal = Journal(watched, self.manifest.noted("positions") or {})
             self.close = stack.pop_all().close
         self.has_journal = writer.is_fast
         self.setbacks = 0
