@@ -19,7 +19,6 @@ from tests.integration.claims.provisioned import MIB
 from tests.integration.claims.series import Series, save, with_links
 from tests.integration.default_stack import default_stack
 from tests.integration.rebalance.moves import run_to_end
-from tests.integration.replica_sets.homed import HOMES
 from tests.simulation.pool import host
 from tests.waiting import wait_for
 
@@ -211,7 +210,9 @@ def test_large_files_of_a_spread_pvc_stay_on_their_sets(tmp_path, monkeypatch):
 
 
 def test_a_copy_to_another_home_notices_a_change_of_its_source(tmp_path):
-    with default_stack(tmp_path, sets=2, options=HOMES, is_packed=True, disk_size="1G") as rig:
+    with default_stack(
+        tmp_path, sets=2, options={"cluster.homes": "0"}, is_packed=True, disk_size="1G"
+    ) as rig:
         root = rig.provisioner.store.root
         source, draft = root / "pvc-source", root / "pvc-clone"
         for folder, place in zip((source, draft), homes.sets(root), strict=True):
