@@ -51,7 +51,7 @@ LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
     /* Without one, the client would not ask for news again for minutes. */
     assert(!dict_set_uint64(message, GF_NEWS_POSITION, 1));
     fuzz_set_reply(message);
-    fuse_news_ask(THIS);
+    fuse_news_ask(THIS, NULL);
     fuse_meter_read(FIRST_CHILD(THIS), "pvc", &meter, &reading);
     if (!dict_get_str(message, "command", &command))
         send_command(command, dict_get(message, "value"));
