@@ -17,7 +17,7 @@ FEATURES = {
     "monitoring": "monitoring alert metric scrape traffic test_top.py",
     "mounts": "mounts/ pods/ evictions/ old_kernel/ sidecar/csi/ handover hand_over",
     "power_cuts": "power_cut lost_power unclean crash_recovery dirty_marking change_log",
-    "pvcs": "claims/ command_claims command_shares provision quota",
+    "pvcs": "claims/ homes command_claims command_shares provision quota",
     "recovery": "recovery/ test_recover lost_set",
     "replacement": "replaced.py unproven take_as_right lost_disk lost_brick spare dead_node bricks/",
     "resizing": "rebalance replica_sets/ growth grows shrink reshaping",

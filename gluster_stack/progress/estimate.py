@@ -9,6 +9,7 @@ from typing import Final
 from gluster_sidecar import contract
 from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey, removal
 from gluster_sidecar.contract.amounts import about, coarse, size, storage_nodes
+from gluster_sidecar.contract.homes import BYTES_KEY, CROWDED
 from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.contract.moving import FILES_A_SECOND, MEGABYTES_A_SECOND, files_in_set, seconds_for
 from gluster_sidecar.contract.removal import Disk
@@ -45,6 +46,8 @@ class Reported:
     """The number of entries in split-brain."""
     unhealed: Sequence[str] = ()
     """The names of some entries that no heal has mended."""
+    home_bytes: int = 0
+    """What the PVCs with homes use."""
 
     def files_of(self, nodes: Sequence[int | None]) -> int:
         return files_in_set(self.inodes.get(node or 0) for node in nodes)
@@ -63,7 +66,7 @@ def reported(maps: Sequence[Object]) -> Reported:
     """Parses the ConfigMaps. Raises one of `MALFORMED_OBJECT_ERRORS` if they are malformed."""
     sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
     inodes, has_shared_disk = dict[int, int](), False
-    split_brain, unhealed = 0, list[str]()
+    split_brain, unhealed, home_bytes = 0, list[str](), 0
     for item in maps:
         data = item.get("data") or {}
         match item["metadata"]["labels"][KIND_LABEL]:
@@ -73,6 +76,8 @@ def reported(maps: Sequence[Object]) -> Reported:
                 ):
                     sets.setdefault(number, []).append(contract.node_of_host(brick.partition(":")[0]))
                 split_brain = int(data.get(StatusKey.SPLIT_BRAIN) or 0)
+            case Kind.HOMES:
+                home_bytes = int(data.get(BYTES_KEY) or 0)
             case Kind.PLAN:
                 planned = contract.parse_nodes(data[PlanKey.NODES])
             case Kind.MEMBER:
@@ -82,7 +87,9 @@ def reported(maps: Sequence[Object]) -> Reported:
                     inodes[int(data[MemberKey.NODE])] = int(data[MemberKey.INODES_USED])
                 has_shared_disk |= data.get(MemberKey.SHARED_DISK) == "true"
                 unhealed += data.get(MemberKey.UNHEALED, "").splitlines()
-    return Reported([*sets.values()], disks, planned, inodes, has_shared_disk, split_brain, unhealed)
+    return Reported(
+        [*sets.values()], disks, planned, inodes, has_shared_disk, split_brain, unhealed, home_bytes
+    )
 
 
 def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
@@ -143,17 +150,26 @@ def _of_third_copies(now: Reported, args: GlusterClusterArgs) -> Cost:
 
 
 def _of_growth(now: Reported, wanted: set[int], added: int, disk: int) -> Cost:
-    """As the volume spreads its files evenly, the new sets get their share of each old one."""
+    """The new sets get an even share of the files that are spread."""
     held = [removal.held(now.disks_of(one)) for one in now.sets]
     new = storage_nodes(wanted - {node for one in now.sets for node in one if node})
     if None in held:
         return Cost(f"How much data moves to new {new} {_UNKNOWN}.")
     whole = sum(one or 0 for one in held)
-    share = whole * added // (len(now.sets) + added)
+    at_home = min(whole, now.home_bytes)
+    share = (whole - at_home) * added // (len(now.sets) + added)
     files = sum(map(now.files_of, now.sets)) * added // (len(now.sets) + added)
+    files -= files * at_home // max(1, whole)
+    staying = f" PVCs with a home keep their {size(at_home)} where they are" if at_home else ""
+    if staying:
+        disks = (disk for one in now.sets for disk in now.disks_of(one))
+        is_crowded = any(
+            disk.used and disk.used >= CROWDED * (disk.used + (disk.free or 0)) for disk in disks
+        )
+        staying += ", except the largest on a nearly full set, which get spread." if is_crowded else "."
     return Cost(
-        f"About {size(share)} of {size(whole)} will move to new {new}: {_time(share, files)}. Their disks"
-        f" add {size(added * disk)} of room. `up` does not wait for the move."
+        f"About {size(share)} of {size(whole)} will move to new {new}: {_time(share, files)}.{staying}"
+        f" The new disks add {size(added * disk)} of room. `up` does not wait for the move."
     )
 
 

@@ -27,6 +27,7 @@ from gluster_sidecar.common.model import (
     Volume,
 )
 from gluster_sidecar.contract import MemberState, Stage, format_nodes, host_name
+from gluster_sidecar.contract.homes import Request
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.contract.third_copy import ARBITER
 from gluster_sidecar.contract.witnesses import is_witness
@@ -102,6 +103,7 @@ class World:
     used: dict[int, int] = field(default_factory=dict)
     free: dict[int, int] = field(default_factory=dict)
     grace: int | None = None
+    homes: Request | None = None
     options: dict[str, str] = field(default_factory=dict)
     template: str = ""
     encrypted: bool = False
@@ -210,6 +212,7 @@ class World:
                 bricks=tuple(replace(b, online=b.node not in self.down) for b in volume.bricks),
             )
         cluster = Cluster(
+            homes=self.homes,
             at=self.now,
             me=me,
             namespace=NAMESPACE,

@@ -77,7 +77,11 @@ class EmptyClaims:
     def _is_needed(self, record: Record) -> bool:
         """By a copy, a borrower, or the undo of a change that has set its files aside."""
         store, folder = self.provisioner.store, directory(record.id)
-        return bool(record.lending and store.damaged()) or any(
-            other.needs == record.id or (other.aside and other.aside.folder.strip("/") == folder)
-            for other in store.all()
+        return (
+            store.lacks_records
+            or bool(record.lending and store.damaged())
+            or any(
+                other.needs == record.id or (other.aside and other.aside.folder.strip("/") == folder)
+                for other in store.all()
+            )
         )

@@ -84,6 +84,8 @@ def _may_go(provisioner: Provisioner, record: Record) -> bool:
     if job := provisioner.copies.running(record.id):
         job.cancelled.set()
         return False
+    if store.lacks_records:  # one of those may need it
+        return False
     # A damaged record may be that of a claim that shows this snapshot, or borrows these files.
     may_be_shown = record.is_snapshot or record.lending is not None
     if any(other.needs == record.id for other in store.all()) or (may_be_shown and store.damaged()):

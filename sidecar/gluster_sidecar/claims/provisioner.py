@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import itertools
 import os
-import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -23,6 +22,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 
 from .copies import drafts, sharing
 from .copies.runner import Copies, Job
+from .placement import Placer
 from .store import folder_notes, records
 from .store.bricks import Bricks
 from .store.capacity import Capacity
@@ -45,7 +45,7 @@ class Provisioner:
 
     def __init__(self, store: Store, copies: Copies, overcommit: int, clock: Callable[[], datetime]) -> None:
         self.store, self.copies, self.clock, self._overcommit = store, copies, clock, overcommit
-        self._names, self._promises = Locks(), threading.Lock()
+        self._names, self.placer = Locks(), Placer(store, overcommit, self._kept_by_id)
         self.capacity = Capacity(store.root)
         self._trashed: dict[Record, int] = {}
         self.asked: dict[str, float] = {}
@@ -61,6 +61,9 @@ class Provisioner:
         return max(0, volume.f_blocks * volume.f_frsize - kept) * self._overcommit // 100
 
     def _kept(self) -> int:
+        return sum(self._kept_by_id().values())
+
+    def _kept_by_id(self) -> dict[str, int]:
         """The bytes of deleted PVCs and set-aside files. Each meter is read once, because nobody writes."""
         known, earlier = self.store.all(), self._trashed
         trashed = (record for record in known if record.state is State.TRASHED)
@@ -70,7 +73,9 @@ class Provisioner:
         }
         self._trashed = metered = {record: used for record, used in usage.items() if used is not None}
         aside = (record for record in known if record.aside and record.state is not State.REMOVING)
-        return sum(metered.get(record, record.size) for record in deleted) + sum(one.copied for one in aside)
+        return {record.id: metered.get(record, record.size) for record in deleted} | {
+            record.id: record.copied for record in aside
+        }
 
     def _metered(self, record: Record) -> int | None:
         """None if the meter is missing or cannot be read."""
@@ -81,7 +86,7 @@ class Provisioner:
             return None
 
     def promised(self) -> int:
-        return sum(map(self.store.promised, self.store.all()))
+        return sum(self.store.promises().values())
 
     def ready(self, identity: str, *, is_snapshot: bool) -> Record:
         with self.store.locked(identity) as record:
@@ -154,7 +159,7 @@ class Provisioner:
         """A name may return while its former folder is in the trash."""
         first = records.id_for(wanted.name, is_snapshot=wanted.is_snapshot)
         for identity in itertools.chain([first], (f"{first}-{number}" for number in itertools.count(2))):
-            with self.store.locked(identity) as found:
+            with self.store.locked(identity, is_new=True) as found:
                 if found is None:
                     return self._promise(replace(wanted, id=identity), None)
                 if found.name == wanted.name and found.state in _LIVE and not found.aside:
@@ -162,9 +167,9 @@ class Provisioner:
         raise AssertionError("numbers have no end")
 
     def _promise(self, record: Record, before: Record | None) -> Record:
-        """Writes the record if the bound on overcommit allows it."""
+        """Writes the record if the bound on overcommit allows it. A new one gets its home."""
         more = max(0, self.store.promised(record) - (self.store.promised(before) if before else 0))
-        with self._promises:
+        with self.placer.lock:
             # In this order, a PVC that is deleted meanwhile counts twice rather than not at all.
             promised, allowed = self.promised(), self.allowed(counts_trash=not record.is_for_backup)
             if more and allowed is not None and promised + more > allowed:
@@ -176,7 +181,12 @@ class Provisioner:
                     f" requested, with overcommitPercent {self._overcommit}; {discard if kept else ''}"
                     "delete PVCs or snapshots, add storage nodes or disk space, or raise that setting",
                 )
+            if before is None:
+                record, home = self.placer.place(record)
+                self.store.note_home(record.id, home)
             self.store.note(record)
+        if before is None:
+            self.placer.make_folder(record, home)
         return self.store.write(record)
 
     def _advance(self, identity: str) -> Record | Job:
@@ -198,7 +208,7 @@ class Provisioner:
                 meter.begin_audit(Audit())  # only then do clients reserve their room
             if not record.source:  # it has no inodes to count
                 with suppress(OSError):  # while a replica set is down, the first count does this
-                    meter.set(per_folder=Bricks(self.store.root).inodes_per_folder())
+                    meter.set(per_folder=Bricks(data.parent).inodes_per_folder())
             return self.store.move(record, State.READY)
 
     def expand(self, identity: str, wanted: int) -> Record:
@@ -207,7 +217,9 @@ class Provisioner:
             if record.lender:  # it can only catch up with its owner
                 _require_quota(self.with_files(record), wanted)
             if wanted > record.size:
-                record = self._promise(replace(record, size=wanted), record)
+                record = self._promise(
+                    replace(self.placer.expanded(record, wanted - record.size), size=wanted), record
+                )
             Meter(self.store.folder(identity)).set(limit=record.size)
             return record
 

@@ -10,7 +10,7 @@ from typing import Final
 
 from gluster_sidecar.contract.changes import ASIDE_PREFIX
 
-from .store.catalog import Store
+from .store.catalog import Store, unless_down
 from .store.records import Damaged
 
 log = logging.getLogger(__name__)
@@ -51,4 +51,6 @@ class SetAsideWatcher:
         self._rounds += 1
         if len(set(self._stamps)) == 1 and self._rounds % LIST_ROUNDS:
             return set()
-        return known ^ {name for name in os.listdir(self._store.root) if name.startswith(ASIDE_PREFIX)}
+        with unless_down():
+            return known ^ {name for name in os.listdir(self._store.root) if name.startswith(ASIDE_PREFIX)}
+        return set()

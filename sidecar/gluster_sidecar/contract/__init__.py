@@ -18,6 +18,7 @@ ConfigMap (observed)      `gluster-observed`: what the leader observed and decid
                           no `KIND_LABEL`, so no sidecar watches it
 ConfigMap (traffic)       `gluster-traffic`: the controller's report on the traffic of PVCs, rewritten
                           every ten seconds. Nobody watches it
+ConfigMap (homes)         `gluster-homes`: what the controller asks of the leader about the homes of PVCs
 ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned PVCs. No sidecar
                           watches it
 ConfigMap (backup)        `gluster-backup`: the settings of backups, and how the last ones have ended
@@ -120,6 +121,7 @@ from .objects import (
     GLUSTERD_PORT,
     GUARDED,
     HEALTH_PORT,
+    HOME_STATES_ANNOTATION,
     IMPORTED_ANNOTATION,
     IMPORTED_FILES_ANNOTATION,
     JOBS_ANNOTATION,
@@ -212,6 +214,7 @@ __all__ = [
     "GUARDED",
     "HEALTH_PORT",
     "HOLDER_SOCKET",
+    "HOME_STATES_ANNOTATION",
     "IMPORTED_ANNOTATION",
     "IMPORTED_FILES_ANNOTATION",
     "JOBS_ANNOTATION",

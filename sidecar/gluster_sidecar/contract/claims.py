@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
@@ -52,6 +52,11 @@ class OnDelete(StrEnum):
     REMOVE = "remove"
 
 
+class Placement(StrEnum):
+    HOME = "home"
+    SPREAD = "spread"
+
+
 @dataclass(frozen=True, slots=True)
 class Parameters:
     """The parameters of a StorageClass or a VolumeSnapshotClass."""
@@ -67,6 +72,8 @@ class Parameters:
     """Whether several Kubernetes nodes may mount a ReadWriteOnce claim at once."""
     snapshots: str = ""
     """The `SnapshotSchedule` of a claim that has no annotation for it."""
+    placement: Placement = Placement.HOME
+    """A record also says SPREAD if the claim is too large for a home."""
 
 
 def parameters(given: Mapping[str, str]) -> Parameters:
@@ -79,6 +86,7 @@ def parameters(given: Mapping[str, str]) -> Parameters:
     found = {"owner": 0, "group": 0, "mode": Parameters().mode, "holdseconds": Parameters().hold_seconds}
     on_delete, multi_attach = Parameters().on_delete, Parameters().multi_attach
     snapshots = ""
+    placement = Parameters().placement
     for key, value in given.items():
         name, text = re.sub("[-_]", "", key.lower()), value.strip().lower()
         if "/" in key:  # Kubernetes' own
@@ -102,8 +110,12 @@ def parameters(given: Mapping[str, str]) -> Parameters:
             multi_attach = parse_switch(f"parameters: {key}", value)
         elif name == "snapshots":
             snapshots = str(SnapshotSchedule.parse(f"parameters: {key}", value))
+        elif name == "placement" and text in set(Placement):
+            placement = Placement(text)
+        elif name == "placement":
+            raise invalid(f"parameters: {key}={value!r} must be home or spread")
         else:
-            known = "owner, group, mode, onDelete, holdSeconds, multiAttach, snapshots"
+            known = "owner, group, mode, onDelete, holdSeconds, multiAttach, snapshots, placement"
             raise invalid(f"parameters: {key}={value!r} is not known; known are {known}")
     return Parameters(
         found["owner"],
@@ -113,6 +125,7 @@ def parameters(given: Mapping[str, str]) -> Parameters:
         found["holdseconds"],
         multi_attach,
         snapshots,
+        placement,
     )
 
 
@@ -140,6 +153,20 @@ def view_name(identity: str, title: str) -> str:
 def is_provisioned(folder: str) -> bool:
     """Whether a path in the volume belongs to a provisioned claim or a snapshot."""
     return folder.strip("/").startswith(f"{FOLDER}/")
+
+
+def folder_id(path: str) -> str:
+    """Returns the ID of the claim or snapshot that has this path of the volume; empty for a static claim.
+
+    >>> folder_id("/.gluster-claims/pvc-1/data/a"), folder_id("teams/a")
+    ('pvc-1', '')
+    """
+    return path.strip("/").split("/")[1] if is_provisioned(path) else ""
+
+
+def has_files_on(home: int | None, sets: Collection[int]) -> bool:
+    """Whether a claim with that home, or a spread one, may have files on any of these replica sets."""
+    return home in sets if home else bool(sets)
 
 
 class State(StrEnum):
@@ -224,6 +251,8 @@ class Entry:
     """Set while it is being removed."""
     is_view: bool = False
     """Whether it shows files that belong to another entry."""
+    home: int | None = None
+    """The number of the replica set that has all its files; None if they are spread, or if not known."""
 
     @property
     def is_full(self) -> bool:
@@ -274,8 +303,13 @@ class Report:
     unmeasured: Unmeasured = field(default_factory=Unmeasured)
     refusals: Mapping[str, str] = field(default_factory=dict, hash=False)
     """The last answer for each PVC that waits, by its `volume_name`."""
-    has_outage: bool = False
-    """Whether a replica set is down."""
+    down_sets: frozenset[int] = frozenset()
+    """The numbers of the replica sets that are down."""
+
+    @property
+    def homes(self) -> dict[str, int]:
+        """By ID."""
+        return {entry.id: entry.home for entry in self.entries if entry.home}
 
 
 @dataclass(frozen=True, slots=True)

@@ -254,15 +254,18 @@ class StatusKey(StrEnum):
     """A few of those entries, one per line."""
     PACE = "pace"
     """How fast copies heal and the volume fills (see `report.rates.text`); empty if unknown."""
+    LEAVING = "leaving"
+    """The bricks that a shrink drains once the controller has released the homes there, one per line."""
     TOLD = "told"
-    """The state last announced in Events on the volume's PVCs: `well`, `degraded`, `full`, `read-only` or
-    `unavailable`."""
+    """The state last announced in Events on the volume's PVCs: `well`, `degraded`, `full` or `unavailable`.
+    If the replica sets differ, there is a word for each."""
 
 
 STATUS_TELEMETRY: Final = frozenset(
     {
         *(StatusKey.LEADER, StatusKey.VOLUME, StatusKey.SHAPE, StatusKey.BRICKS, StatusKey.DOING),
         *(StatusKey.TROUBLE, StatusKey.SPLIT_BRAIN, StatusKey.SPLIT_PATHS, StatusKey.PACE, StatusKey.TOLD),
+        StatusKey.LEAVING,
     }
 )
 """Status keys whose changes wake no sidecar."""

@@ -78,8 +78,11 @@ DEFERRED_ANNOTATION: Final = f"{DOMAIN}/deferred"
 deleted while the volume was down, separated by spaces."""
 
 DATA_ANNOTATION: Final = f"{DOMAIN}/data"
-"""On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the
-values of `StatusKey.TOLD`. Absent if too many Kubernetes nodes can mount the volume."""
+"""On the clients' EndpointSlice, written by the leader: the state of the worst replica set, to announce to
+pods. Absent if too many Kubernetes nodes can mount the volume."""
+
+HOME_STATES_ANNOTATION: Final = f"{DOMAIN}/home-states"
+"""Beside `DATA_ANNOTATION`: `ID=STATE` for each PVC whose home is in a better state, separated by spaces."""
 
 CLAIMS_ANNOTATION: Final = f"{DOMAIN}/claims"
 """On the ConfigMap `CLAIMS_NAME`, written by the controller: the provisioned PVCs and snapshots that exist.
@@ -169,6 +172,7 @@ RUN_DIRECTORY: Final = "/run"
 
 class Kind(StrEnum):
     BACKUP = "backup"
+    HOMES = "homes"
     MEMBER = "member"
     PLAN = "plan"
     SETTLED = "settled"

@@ -13,6 +13,7 @@ from gluster_sidecar.contract.backup import NO_INSTANT
 from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
 from gluster_sidecar.storage_node.report.backups import Backups, Runs
 
+from .outage import down_sets
 from .phrases import duration
 from .view import View
 
@@ -54,18 +55,17 @@ def facts(found: Backups | None) -> Iterator[tuple[str, str]]:
 
 
 def with_affected_claims(view: View, claims: Iterable[Claim]) -> View:
-    """Names the claims after a loss, the least protected first. Each has files on all sets."""
+    """Names the claims after a loss, the least protected first."""
     if not view.lost:
         return view
+    down = down_sets(view)  # none during a recovery, which closes the volume to all
+    hit = sorted(claim.title for claim in claims if not down or claim.has_files_on(down))
     ages = {backup.claim: backup.seconds for backup in view.backups.claims} if view.backups else {}
     run = view.backups.backup.good_seconds if view.backups and not ages else None  # 0.2.0 has made it
     unlisted = "no backup" if run is None else f"backups last succeeded {duration(run)} ago"
     named = [
         f"{title} ({f'backed up {duration(ages[title])} ago' if title in ages else unlisted})"
-        for title in sorted((claim.title for claim in claims), key=lambda title: -ages.get(title, inf))
+        for title in sorted(hit, key=lambda title: -ages.get(title, inf))
     ]
-    return (
-        replace(view, summary=f"{view.summary} It affects {first_few(named, MOST_AFFECTED)}.")
-        if named
-        else view
-    )
+    words = f" It affects {first_few(named, MOST_AFFECTED)}." if named else ""
+    return replace(view, summary=view.summary + words, hit_claims=tuple(hit))

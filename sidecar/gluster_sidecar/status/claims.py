@@ -171,6 +171,14 @@ class Listed:
     """The ID of the PVC whose files it borrows."""
     withdrawn_from: tuple[str, ...] | None = None
     """The pods that still run with a share that is withdrawn; None unless it is."""
+    home: int | None = None
+    """The number of the replica set that has all its files; None if they are spread, or if not known."""
+    is_spread: bool = False
+    """False also if that is not known."""
+
+    @property
+    def placement(self) -> str:
+        return f"set {self.home}" if self.home else "spread" if self.is_spread else "?"
 
     @property
     def warning(self) -> str:
@@ -214,6 +222,8 @@ def listed(
             (*snapshots.get(one.id, ()),),
             one.note,
             owner=one.owner,
+            home=one.home,
+            is_spread=not one.home,
         )
         for one in entries
         if not one.is_snapshot and one.state in (State.READY, State.CREATING)
@@ -228,6 +238,7 @@ def listed(
             (*pods.get(claim.title, ()),),
             (),
             _kind(claim),
+            is_spread=not claim.id,
         )
         for claim in known
         if claim.title not in reported

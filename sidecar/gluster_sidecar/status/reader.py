@@ -19,7 +19,7 @@ from gluster_sidecar.codec import decode
 from gluster_sidecar.common.formats.traffic import Report as TrafficReport
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
-from gluster_sidecar.common.kube.parse.claims import Claim, claims, marks
+from gluster_sidecar.common.kube.parse.claims import Claim, claims, marks, with_homes
 from gluster_sidecar.contract import (
     CLAIMS_NAME,
     FIELD_MANAGER,
@@ -41,6 +41,7 @@ from .claims import parse_report, provisioned
 from .client_upgrades import outdated_clients
 from .clients import by_node, promised_to
 from .objects import Objects
+from .outage import down_sets, with_stopped_claims
 from .phrases import parse_time
 from .traffic import busiest, parse_traffic
 from .users import User, users, with_affected
@@ -159,6 +160,12 @@ class Reader:
         skipped = "`kubectl gluster who` reads all namespaces"
         return known, users(pods, known), {s: hidden.get(s, skipped) for s in spaces if s not in pods}
 
+    def with_homes(self, known: Iterable[Claim]) -> tuple[Claim, ...]:
+        """Without the controller's report, all count as spread."""
+        with suppress(SidecarError, *MALFORMED_OBJECT_ERRORS):
+            return with_homes(known, self.report())
+        return tuple(known)
+
     def marks(self) -> dict[str, str]:
         """Returns the marks of all PVCs that have one, by their titles. Raises SidecarError."""
         return marks(_items(self.source.get("/api/v1/persistentvolumeclaims", {})))
@@ -199,11 +206,12 @@ class Reader:
 
     def with_clients(self, view: View) -> View:
         """Adds clients and claims. Does nothing without a volume, because Kubernetes may be unreachable."""
-        if view.lost:
-            with suppress(SidecarError):
-                view = with_affected_claims(view, self.users(0)[0])
-        elif view.affected_paths:
-            with suppress(SidecarError):
+        with suppress(SidecarError):
+            if view.lost:
+                view = with_affected_claims(view, self.with_homes(self.users(0)[0]))
+            elif down_sets(view):
+                view = with_stopped_claims(view, self.with_homes(self.users(0)[0]))
+            if view.affected_paths and not view.lost:
                 view = with_affected(view, self.users(0)[0])
         if view.volume is None:
             return view

@@ -160,8 +160,9 @@ def _data(facts: Facts) -> Iterator[str]:
         yield f"{rest} files are available" + ("." if weak else f", with {sets[0].layout} in sync.")
     elif len(gone) + len(unsure) < len(sets):
         yield (
-            f"{'In' if gone else 'If they cannot, then in'} every PVC, listings fail, and so do"
-            " many creates and renames. Other files can be opened only by their paths."
+            "PVCs whose home is another replica set work as usual."
+            f" {'In' if gone else 'If those files cannot be used, then in'} spread PVCs, listings fail, and"
+            " so do many creates and renames."
         )
     if weak:
         yield _weak(weak, sets)

@@ -122,7 +122,7 @@ def of_path(
     seen = [(claim, rest) for claim in known if (rest := claim.path_to(path)) is not None]
     for claim, rest in seen:
         yield f"PVC {claim.title} contains it as {rest or 'its root'}"
-        yield from _pods(user for user in using if user.claim == claim)
+        yield from _pods(user for user in using if user.claim.title == claim.title)
     yield from () if seen else ("no PVC contains it",)
     yield from _heals(view, sets or list(view.sets))
 
@@ -155,7 +155,7 @@ def who(
         there = [user for user in using if user.node_name == what]
         yield from (f"  {user.pod} there uses {user.claim.title}{_client(user)}" for user in there)
         yield from () if there else ("  no pod there uses the volume",)
-        # Its pods use files of every set.
+        # Its pods may use files of every set.
         yield from _heals(
             view, list(view.sets) if there else [one for one, copy in copies if copy.node_name == what]
         )
@@ -165,9 +165,8 @@ def who(
         raise Unavailable(f"no PVC of the volume and no Kubernetes node is called {what!r}")
     for claim in wanted:
         shows = f"folder {claim.folder}" if claim.folder else "the whole volume"
-        yield (
-            f"PVC {claim.title} mounts {shows}; its files are stored on"
-            f" {count(len(view.sets), 'replica set', 'replica sets')}"
-        )
-        yield from _pods(user for user in using if user.claim == claim)
+        sets = count(len(view.sets), "replica set", "replica sets")
+        where = f"its home, replica set {claim.home}" if claim.home else sets
+        yield f"PVC {claim.title} mounts {shows}; its files are stored on {where}"
+        yield from _pods(user for user in using if user.claim.title == claim.title)
     yield f"The data: {with_affected(view, wanted).summary}"

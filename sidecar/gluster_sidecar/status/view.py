@@ -406,3 +406,5 @@ class View:
     """Of the Kubernetes nodes whose traffic is known. None if there is no current report."""
     affected_paths: tuple[str, ...] = ()
     """A few of the files that are damaged or in split-brain."""
+    hit_claims: tuple[str, ...] = ()
+    """The PVCs that have files on a replica set that is down or lost."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.common.model import Brick, Cluster, Volume
 from gluster_sidecar.contract.amounts import storage_nodes
 from gluster_sidecar.contract.settings import Settings
@@ -26,6 +27,7 @@ from gluster_sidecar.storage_node.planner.shrink import drain
 from gluster_sidecar.storage_node.report.observed import WORDING, Observation, describe_decision
 from gluster_sidecar.storage_node.report.replicas import CopyState
 
+from .outage import describe_hit
 from .phrases import short, state_of
 from .summary import STALE_SECONDS, place
 from .view import View
@@ -109,17 +111,17 @@ def may_drain(view: View, nodes: frozenset[int]) -> Answer:
     return Answer(not cannot, tuple(cannot or left or ["no copy is on it."]))
 
 
-def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
+def may_lose(cluster: Cluster, nodes: frozenset[int], claims: Iterable[Claim] = ()) -> Answer:
     """Whether the disks may be lost permanently. Uses the planner's checks for replacing a brick."""
     volume = _with_heals(cluster)
     if volume is None:
         return Answer(None, ("the leader's glusterd does not report the volume.",))
-    bad, good = list[str](), list[str]()
+    bad, good = dict[int, str](), list[str]()
     for number, one in enumerate(volume.sets, start=1):
         lost = [brick for brick in one if brick.node in nodes]
         if len(lost) > 1:
             verb = "would" if set(volume.contents[number - 1]) <= set(lost) else "could"
-            bad.append(
+            bad[number] = (
                 f"files of set {number} {verb} be lost: it loses {len(lost)} of its {len(one)} copies."
             )
             continue
@@ -127,12 +129,15 @@ def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
             copies = (other for other in volume.contents[number - 1] if other != brick)
             others = " and ".join(f"storage node {other.node}" for other in copies)
             if why := _why_not_lost(cluster, volume, brick):
-                bad.append(f"files of set {number} could be lost: {short(why, cluster.namespace)}.")
+                bad[number] = f"files of set {number} could be lost: {short(why, cluster.namespace)}."
             else:
                 good.append(
                     f"every write of set {number} is on {others} too; the copy is recreated from there."
                 )
-    return Answer(not bad, tuple(bad or good or ["no copy is on it."]))
+    if not bad:
+        return Answer(True, tuple(good or ["no copy is on it."]))
+    hit = describe_hit(claims, bad, len(volume.sets), "All files are there", "Some files are there")
+    return Answer(False, (*bad.values(), *hit))
 
 
 def may_remove(cluster: Cluster, settings: Settings, nodes: frozenset[int]) -> Answer:
@@ -162,11 +167,12 @@ def may_remove(cluster: Cluster, settings: Settings, nodes: frozenset[int]) -> A
     return Answer(True, (f"the data of {gone} moves to the others, which have room: {how}",))
 
 
-def unwell_nodes(view: View) -> frozenset[int]:
-    """Returns the nodes whose copies are not in sync. They affect every claim, since claims span all sets."""
+def unwell_nodes(view: View, claims: Collection[Claim]) -> frozenset[int]:
+    """Returns the nodes whose copies are not in sync, in the replica sets with files of these claims."""
     return frozenset(
         copy.node
         for one in view.sets
+        if any(claim.has_files_on({one.number}) for claim in claims)
         for copy in one.copies
         if copy.node and (copy.damaged or copy.state is not CopyState.IN_SYNC)
     )

@@ -54,7 +54,7 @@ class Listed:
     def require_no_loss(self):
         pass
 
-    def doubt(self):
+    def doubt(self, claim):
         return ""
 
     def placement(self):

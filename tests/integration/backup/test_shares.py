@@ -41,7 +41,7 @@ def teams(site):
 @pytest.fixture
 def backups(site, teams):
     cluster = Cluster(teams, "default", "data")
-    cluster.require_no_loss = cluster.doubt = cluster.placement = cluster.remove_leftovers = lambda: ""
+    cluster.require_no_loss = cluster.doubt = cluster.placement = cluster.remove_leftovers = lambda *_: ""
     cluster.identity = lambda: "first"
     return replace(site.backups(), cluster=cluster)
 

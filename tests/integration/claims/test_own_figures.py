@@ -150,9 +150,9 @@ def test_an_outage_makes_no_pvc_look_empty_and_the_volume_no_smaller(rig):
             (data / str(number)).unlink()
     provisioner.delete(pvc.id, is_snapshot=False)
     names, allowed = sorted(os.listdir(data)), bounded.allowed(counts_trash=False)
-    assert (bool(names), bricks.has_outage()) == (True, False)
+    assert (bool(names), bricks.down_sets()) == (True, set())
     with second_set_down(rig):
-        assert (bounded.allowed(counts_trash=False), bricks.has_outage()) == (allowed, True)
+        assert (bounded.allowed(counts_trash=False), len(bricks.down_sets())) == (allowed, 1)
         EmptyClaims(provisioner).round(())
         with pytest.raises(OSError, match=os.strerror(errno.ENOTCONN)):
             data.rmdir()  # the proof itself, in case the record was unreadable

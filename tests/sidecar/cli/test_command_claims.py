@@ -19,7 +19,7 @@ from tests.integration.claims.provisioned import MIB, now
 from tests.sidecar.status.samples import pod, volume
 
 ENTRIES = (
-    Entry("pvc-1", State.READY, "web/uploads", 100 * MIB, 95 * MIB),
+    Entry("pvc-1", State.READY, "web/uploads", 100 * MIB, 95 * MIB, home=2),
     Entry("pvc-2", State.CREATING, "web/clone", 100 * MIB, note="copied 1 of 2 files"),
     Entry("snapshot-1", State.READY, "web/<monday>", is_snapshot=True, source="pvc-1"),
     Entry("snapshot-2", State.READY, "web/alone", is_snapshot=True, source="pvc-3"),
@@ -84,10 +84,10 @@ def run(monkeypatch, capsys):
 
 def test_each_claim_is_listed_with_size_usage_pods_and_snapshots(run):
     assert run()[:5] == [
-        "PVC SIZE USED PODS SNAPSHOTS NOTE",
-        "web/clone 100 MiB ? - - copied 1 of 2 files",
-        "web/uploads 100 MiB 95 MiB (95 %) shop <monday>",
-        "web/all - - - - static: the whole volume",
+        "PVC SIZE USED HOME PODS SNAPSHOTS NOTE",
+        "web/clone 100 MiB ? spread - - copied 1 of 2 files",
+        "web/uploads 100 MiB 95 MiB (95 %) set 2 shop <monday>",
+        "web/all - - spread - - static: the whole volume",
         "Snapshots of deleted PVCs: web/alone",
     ]
     assert run("trash")[1] == "pvc-3 web/old 1 MiB trashed until then"
@@ -113,7 +113,7 @@ def test_the_page_shows_the_same():
 @pytest.mark.parametrize(("data", "words"), [({}, "has not reported yet"), ({"report": "["}, "is malformed")])
 def test_without_a_report_the_claims_are_listed_without_usage(run, data, words):
     lines = run(cluster=Cluster(data))
-    assert lines[1] == "web/uploads 50 GiB ? shop -"
+    assert lines[1] == "web/uploads 50 GiB ? ? shop -"
     assert words in lines[-1]
 
 

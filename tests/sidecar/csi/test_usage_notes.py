@@ -89,12 +89,12 @@ def test_the_command_says_what_is_old_or_unknown():
 
 
 @pytest.mark.parametrize(
-    ("used", "has_outage", "note"),
-    [(None, True, "storage is down"), (1, True, "storage is down"), (None, False, "not measured yet")],
+    ("used", "down", "note"),
+    [(None, {1}, "storage is down"), (1, {1}, "storage is down"), (None, {2}, "not measured yet")],
 )
-def test_a_team_learns_of_an_outage_and_why_a_figure_is_missing(used, has_outage, note):
+def test_a_team_learns_of_an_outage_and_why_a_figure_is_missing(used, down, note):
     report = Report(
-        NOW, 0, 0, 0, entries=(Entry("pvc", State.READY, "a/b", 100, used),), has_outage=has_outage
+        NOW, 0, 0, 0, entries=(Entry("pvc", State.READY, "a/b", 100, used, home=1),), down_sets=down
     )
     ((_, usage),) = usages(report, {"pvc": BoundClaim("a/b", "uid", NOW)}, {})
     assert note in [*screen({"b": Usage.parse(usage.text())}, NOW)][1]

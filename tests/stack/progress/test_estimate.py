@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from gluster_sidecar import contract
 from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey
+from gluster_sidecar.contract.homes import BYTES_KEY
 from gluster_sidecar.contract.witnesses import witness_of
 
 from gluster_stack.config.cautions import SHARED_NAMESPACE
@@ -59,6 +60,15 @@ def test_a_shrink_reports_size_duration_and_free_space() -> None:
     assert of(maps((1, 2), (3, 4), (5, 6)), 4) == Cost(SHRINK)
 
 
+@pytest.mark.parametrize(("used", "ending"), [(30, "where they are."), (85, "which get spread.")])
+def test_a_growth_moves_only_what_has_no_home(used: int, ending: str) -> None:
+    homes = item(Kind.HOMES, {BYTES_KEY: str((used - 10) * GIB)})
+    found = of([*maps((1, 2), used=used, free=100 - used), homes], 4)
+    assert found
+    assert found.text.startswith(f"About 5 GiB of {used} GiB will move")
+    assert f"{ending} The new disks add" in found.text
+
+
 def test_a_shrink_without_room_warns_with_a_remedy() -> None:
     found = of(maps((1, 2), (3, 4), used=60, free=40), 2)
     assert found
@@ -71,9 +81,9 @@ def test_a_shrink_without_room_warns_with_a_remedy() -> None:
 
 def test_a_growth_reports_the_share_that_moves() -> None:
     assert of(maps((1, 2), (3, 4)), 6) == Cost(
-        "About 20 GiB of 60 GiB will move to new storage nodes 5, 6: about 7 minutes at 50 MB/s. Their"
-        " disks add 100 GiB of room. `up` does not wait for the move. It also adds 1 witness with a disk of"
-        " 13 GB."
+        "About 20 GiB of 60 GiB will move to new storage nodes 5, 6: about 7 minutes at 50 MB/s. The"
+        " new disks add 100 GiB of room. `up` does not wait for the move. It also adds 1 witness with a disk"
+        " of 13 GB."
     )
 
 

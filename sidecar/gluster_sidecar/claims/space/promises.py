@@ -63,7 +63,8 @@ class Space:
     def __post_init__(self) -> None:
         self._purger = Purger(self.provisioner, self._purge)
 
-    def round(self) -> None:
+    def round(self, releasing: Mapping[str, int] | None = None) -> None:
+        """`releasing` is `Releases.backed`."""
         records, volume = self.provisioner.store.all(), self.provisioner.capacity.measure()
         claims = [
             record
@@ -76,6 +77,8 @@ class Space:
         balances = {identity: share - taken.get(identity, 0) for identity, share in shares.items()}
         lacks_inodes = volume.f_ffree < sum(max(0, balance) for balance in balances.values())
         backed = self._purger.round(claims)
+        for identity, usage in (releasing or {}).items():
+            backed[identity] = min(usage, backed.get(identity, usage))
         self._terms = {identity: terms for identity, terms in self._terms.items() if identity in balances}
         for claim in claims:
             with _logging_errors(claim):

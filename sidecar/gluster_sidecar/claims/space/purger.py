@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from typing import Final
 
 from gluster_sidecar.claims.provisioner import Provisioner
+from gluster_sidecar.claims.store import homes
 from gluster_sidecar.claims.store.bricks import Bricks, Room
 from gluster_sidecar.claims.store.meter import Meter
 from gluster_sidecar.claims.store.records import Record
@@ -42,20 +43,22 @@ class Purger:
         is_freeing = bool(trash.being_removed(records) - self._provisioner.unremoved)
         if not (snapshots or is_freeing):
             return {}
-        allowance = min(map(_allowance, self._bricks.rooms()))
-        used, waiting = self._read_meters([claim for claim in claims if claim.size > allowance])
-        rooms = self._bricks.rooms()  # after the meters, or the writes in between would count as room
+        least = min(map(allowance, self._rooms()))
+        used, waiting = self._read_meters([claim for claim in claims if claim.size > least])
+        rooms = self._rooms()  # after the meters, or the writes in between would count as room
         if not is_freeing:  # the room that is coming may suffice
             if waiter := waiting or self._waiting_job(rooms):
                 self._free(snapshots, f"{waiter} needs its space")
             elif self._is_low(rooms):
                 self._free(snapshots[:1], "space or inodes are low")
-        allowance = min(map(_allowance, rooms))  # a file must fit on one set, so the fullest counts
+        least = min(map(allowance, rooms))  # a file must fit on one set, so the fullest counts
         return {
-            claim.id: max(1, usage + allowance)
-            for claim, usage in used.items()
-            if usage + allowance < claim.size
+            claim.id: max(1, usage + least) for claim, usage in used.items() if usage + least < claim.size
         }
+
+    def _rooms(self) -> list[Room]:
+        """Of the replica sets that are up."""
+        return [each.room for each in homes.sets(self._root) if each.room] or self._bricks.rooms()
 
     def _offer(self) -> None:
         """Prepares for the Jobs' requests while the disks still have room for that."""
@@ -94,7 +97,7 @@ class Purger:
             self._purge(snapshot, cause)
 
 
-def _allowance(room: Room) -> int:
+def allowance(room: Room) -> int:
     """How much a PVC may write before the next round."""
     margin = min(trash.RESERVE * room.size, MOST_MARGIN)
     return max(trash.spare(room), room.free // 2) if room.free > margin else 0

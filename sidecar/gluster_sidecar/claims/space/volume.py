@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims.store import meter, tree
-from gluster_sidecar.contract.claims import FOLDER
+from gluster_sidecar.contract.claims import FOLDER, folder_id
 
 from . import room, workplaces
 
@@ -45,23 +45,30 @@ class Volume:
             yield handle
 
     @contextmanager
-    def workplace(self, name: str, say: Callable[[str], None]) -> Iterator[Path]:
+    def workplace(
+        self, name: str, say: Callable[[str], None], folder: str = "", *, is_kept: bool = False
+    ) -> Iterator[Path]:
         """Yields a new folder of the scratch space, with only the file `lock`. No other Job uses it
-        meanwhile, and it is removed however the block ends."""
-        place = self.scratch / name
+        meanwhile, and files can be renamed between it and the claim's `folder`. It is removed however the
+        block ends, unless it `is_kept`: then a block that succeeds leaves it among the claims' folders."""
+        place, identity = self.scratch / name, folder_id(folder)
+        beside, becomes = (
+            self.hidden / identity if identity else None,
+            self.hidden / name if is_kept else None,
+        )
         if workplaces.retire_dead(self.scratch):
             workplaces.remove_dead(self.scratch)
             room.await_bricks(self)
         self._prepare()
         with ExitStack() as stack:
             try:
-                stack.enter_context(workplaces.occupied(place, say))
+                stack.enter_context(workplaces.occupied(place, say, beside, becomes))
             except OSError as error:
                 if error.errno != errno.ENOSPC:
                     raise
                 room.make_room(self, _LEAST_ROOM, say)
                 room.await_bricks(self)
-                stack.enter_context(workplaces.occupied(place, say))
+                stack.enter_context(workplaces.occupied(place, say, beside, becomes))
             yield place
 
     def remove_abandoned(self) -> None:

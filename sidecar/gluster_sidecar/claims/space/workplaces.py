@@ -17,7 +17,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import IO, Final
 
-from gluster_sidecar.claims.store import tree
+from gluster_sidecar.claims.store import homes, tree
 from gluster_sidecar.common.system.file_locks import try_lock
 
 log = logging.getLogger(__name__)
@@ -34,9 +34,12 @@ def folders(scratch: Path) -> list[Path]:
 
 
 @contextmanager
-def occupied(place: Path, say: Callable[[str], None]) -> Iterator[None]:
-    """Gives the block a new folder, once no other Job has one of that name."""
-    while (lock := _acquire(place, say)) is None:
+def occupied(
+    place: Path, say: Callable[[str], None], beside: Path | None = None, becomes: Path | None = None
+) -> Iterator[None]:
+    """Gives the block a new folder, once no other Job has one of that name. It shares the home of the claim
+    `beside`. Unless the block fails, the folder is then renamed to `becomes`, if that is given."""
+    while (lock := _acquire(place, say, beside)) is None:
         _delete_retired(place.parent)
     try:
         yield
@@ -44,6 +47,8 @@ def occupied(place: Path, say: Callable[[str], None]) -> Iterator[None]:
             raise OSError(
                 "the Job has lost its scratch files while it was cut off from the storage: repeat the command"
             )
+        if becomes:
+            (place.rename(becomes) / _LOCK).unlink()
     finally:
         with _logging_errors(place), lock:
             if _is_current(lock, place):
@@ -65,10 +70,13 @@ def remove_dead(scratch: Path) -> bool:
     return not retire_dead(scratch) or _delete_retired(scratch)
 
 
-def _acquire(place: Path, say: Callable[[str], None]) -> IO[str] | None:
+def _acquire(place: Path, say: Callable[[str], None], beside: Path | None) -> IO[str] | None:
     """Returns None if the folder has gone meanwhile, or had the files of a Job that has died."""
     with suppress(FileExistsError):
-        place.mkdir(0o700)
+        if beside:
+            homes.create_beside(place, beside)
+        else:
+            place.mkdir(0o700)
     with tree.unless_gone(), ExitStack() as stack:
         lock = stack.enter_context((place / _LOCK).open("a"))
         if not try_lock(lock.fileno()):

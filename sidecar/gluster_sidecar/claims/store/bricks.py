@@ -15,6 +15,8 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 PREFIX: Final = "system.gluster."
+FOLDER_INODES: Final = 2
+"""What a folder takes on one replica set, where its handle is a symbolic link."""
 _PAGE: Final = struct.Struct(">QQQ")
 
 
@@ -61,8 +63,8 @@ class Bricks:
         return [Room(volume.f_blocks * volume.f_frsize, volume.f_bavail * volume.f_frsize)]
 
     def inodes_per_folder(self) -> int:
-        """A folder is on every replica set, and its handle there is a symbolic link."""
-        return 2 * len(self.rooms())
+        """A spread folder is on every replica set."""
+        return FOLDER_INODES * len(self.rooms())
 
     def page(self, brick: str, position: int) -> Page | None:
         """Returns None for a brick that is down. Position 0 starts no journal."""
@@ -95,11 +97,13 @@ class Bricks:
                 raise
             return False
 
-    def has_outage(self) -> bool:
-        """Whether most bricks of a replica set are down. False if the client refuses to tell."""
+    def down_sets(self) -> frozenset[int]:
+        """Returns the numbers, from 1, of the replica sets with most bricks down; none if the client refuses
+        to tell."""
         if (runs := self.runs()) is None:
-            return False
-        return any(2 * len(runs.keys() & copies) < len(copies) for copies in self.sets())
+            return frozenset()
+        sets = enumerate(self.sets(), start=1)
+        return frozenset(number for number, copies in sets if 2 * len(runs.keys() & copies) < len(copies))
 
     def sync(self, bricks: list[str]) -> None:
         with ThreadPoolExecutor(thread_name_prefix="sync") as pool:

@@ -15,12 +15,23 @@ from typing import Final
 
 from gluster_sidecar.contract.claims import State
 
-from . import records
+from . import homes, records
+from .homes import Home
 from .locks import Locks
 from .records import Damaged, Lending, Record
 
 LOCK_SECONDS: Final = 10.0
 _ACLS: Final = ("system.posix_acl_default", "system.posix_acl_access")
+
+
+@contextmanager
+def unless_down() -> Iterator[None]:
+    """Ends the block if it needs a replica set that is down."""
+    try:
+        yield
+    except OSError as error:
+        if error.errno != errno.ENOTCONN:
+            raise
 
 
 class Store:
@@ -30,10 +41,35 @@ class Store:
         self.root = root
         self._records: dict[str, Record] = {}
         self._damaged: dict[str, str] = {}
+        self._homes: dict[str, Home | None] = {}
         self._locks = Locks()
+        self._has_read_all = False
+        self.lacks_records = False
+        """Whether a replica set was down at each `load` so far, so that unknown records may exist."""
+
+    def begin_term(self) -> None:
+        """Another controller may have added records."""
+        self._has_read_all = False
 
     def load(self) -> None:
-        """Closes the folder to other users, and reads all records."""
+        """Closes the folder to other users, and reads all records that can be reached."""
+        try:
+            self._close_root()
+            names, is_listed = os.listdir(self.root), True
+        except OSError as error:
+            running = [each for each in homes.sets(self.root) if each.room]
+            if error.errno != errno.ENOTCONN or not running:
+                raise
+            names, is_listed = [name for each in running for name in homes.names(self.root, each.name)], False
+        unread = {*names, *self._records.copy(), *self._damaged.copy()}
+        for identity in unread.copy():
+            with unless_down():
+                self._load(identity)
+                unread.remove(identity)
+        self._has_read_all |= is_listed and not unread
+        self.lacks_records = not self._has_read_all
+
+    def _close_root(self) -> None:
         for name in _ACLS:  # inherited from the volume's root
             try:
                 os.removexattr(self.root, name)
@@ -43,10 +79,28 @@ class Store:
         if self.root.stat().st_mode & 0o7777 != 0o700:
             os.chown(self.root, os.geteuid(), os.getegid())
             self.root.chmod(0o700)
-        for identity in {*os.listdir(self.root), *self._records.copy(), *self._damaged.copy()}:
-            with contextlib.suppress(Damaged), self.locked(identity) as record:
-                if record is None and records.ID.fullmatch(identity):
-                    self._remove_empty(identity)
+
+    def _load(self, identity: str) -> None:
+        with contextlib.suppress(Damaged), self.locked(identity) as record:
+            if record is None and records.ID.fullmatch(identity):
+                self._remove_empty(identity)
+            elif self.home(identity):
+                self.refresh_home(identity)
+
+    def home(self, identity: str) -> Home | None:
+        """Returns None for a folder that is spread, or unknown."""
+        return self._homes.get(identity)
+
+    def refresh_home(self, identity: str) -> Home | None:
+        home = self._homes[identity] = homes.of(self.folder(identity))
+        return home
+
+    def note_home(self, identity: str, home: Home | None) -> None:
+        """Reserves room on the replica set before the folder is made."""
+        self._homes[identity] = home
+
+    def promises(self) -> dict[str, int]:
+        return {record.id: self.promised(record) for record in self.all()}
 
     def all(self) -> list[Record]:
         return sorted(self._records.copy().values(), key=lambda record: record.id)
@@ -81,10 +135,13 @@ class Store:
         return self.root / identity
 
     @contextmanager
-    def locked(self, identity: str) -> Iterator[Record | None]:
-        """Yields None for any text that names no record. Raises Damaged, or Refusal if it stays locked."""
+    def locked(self, identity: str, *, is_new: bool = False) -> Iterator[Record | None]:
+        """Yields None for any text that names no record. With `is_new`, that includes an unknown ID that only
+        a replica set could have which is down. Raises Damaged, or Refusal if it stays locked."""
         with self._locks.of(identity, LOCK_SECONDS):
-            record = self._read(identity) if records.ID.fullmatch(identity) else None
+            record = None
+            with unless_down() if is_new and identity not in self._records else contextlib.nullcontext():
+                record = self._read(identity) if records.ID.fullmatch(identity) else None
             try:
                 yield record
             except OSError:
@@ -102,7 +159,10 @@ class Store:
         self._damaged.pop(identity, None)
         if record is None:
             self._records.pop(identity, None)
+            self._homes.pop(identity, None)
         else:
+            if identity not in self._homes:
+                self.refresh_home(identity)
             self._records[identity] = record
         return record
 
@@ -116,7 +176,8 @@ class Store:
         if not (folder := self.folder(record.id)).exists() or not os.listdir(folder):
             folder.mkdir(exist_ok=True)
             folder.chmod(0o711)  # the bricks let a pod's user reach `data` only through it
-            records.sync(self.root)
+            if not self.home(record.id):  # `homes.create` has synced it, without the other sets
+                records.sync(self.root)
         records.write(folder, record)
         return self.note(record)
 
@@ -142,6 +203,7 @@ class Store:
                 (folder / found.file_name).unlink()
                 self._remove_empty(record.id)
                 del self._records[record.id]
+                self._homes.pop(record.id, None)
 
     def _remove_empty(self, identity: str) -> None:
         """Removes what an interrupted creation or removal has left: the meter, or a draft."""

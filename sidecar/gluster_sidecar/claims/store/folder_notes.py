@@ -1,4 +1,4 @@
-"""Notes on a PVC's folder. Every replica set has them, while only one has the record."""
+"""Notes on a PVC's folder. If it is spread, every replica set has them, while only one has the record."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from typing import Final
 _MARK: Final = "user.recovery.mark"
 _HOLDER: Final = "user.recovery.holder"
 _AND: Final = ", and also "
+_REBUILT: Final = "user.recovery.rebuilt"
 _UNDELETED: Final = "user.recovery.undeleted"
 
 
@@ -57,6 +58,19 @@ def note_undeleted(folder: Path, deleted: datetime) -> None:
 def is_undeleted(folder: Path, deleted: datetime) -> bool:
     text = _read(folder, _UNDELETED)
     return bool(text) and deleted <= datetime.fromisoformat(text)
+
+
+def set_rebuilt(folder: Path, is_rebuilt: bool) -> None:
+    """From when a recovery has made a lost folder anew until it ends. So its new home is not taken for one
+    that has survived."""
+    if is_rebuilt:
+        os.setxattr(folder, _REBUILT, b"1")
+    elif rebuilt(folder):
+        os.removexattr(folder, _REBUILT)
+
+
+def rebuilt(folder: Path) -> bool:
+    return bool(_read(folder, _REBUILT))
 
 
 def _read(folder: Path, name: str) -> str:

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.claims.store import tree
-from gluster_sidecar.claims.store.bricks import Bricks
+from gluster_sidecar.claims.store.bricks import FOLDER_INODES, Bricks
 from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.meter import NAME_BYTES, Audit, Counters, Meter
 from gluster_sidecar.claims.store.records import Record
@@ -138,7 +138,7 @@ class Auditor:
             self._per_folder = Bricks(self._store.root).inodes_per_folder()
         except OSError as error:
             self._per_folder = None
-            log.warning("no claim is counted until all replica sets answer: %s", error)
+            log.warning("no spread claim is counted until all replica sets answer: %s", error)
         for record in claims.values():
             try:
                 watched = self._examine(meter := Meter(self._store.folder(record.id)), outage)
@@ -161,11 +161,13 @@ class Auditor:
                 (not watched.audit.doubts, watched.names, identity, watched)
                 for identity, watched in self._watched.copy().items()
                 if watched.is_due and not (watched.is_counting or watched.count)
-                if watched.names <= SMALL_NAMES or not only_small
+                if (watched.names <= SMALL_NAMES or not only_small) and self._inodes_per_folder(identity)
             ]
-            if not (due and (per_folder := self._per_folder)):
+            if not due:
                 return False
             *_, identity, watched = min(due)
+            if not (per_folder := self._inodes_per_folder(identity)):
+                return False
             watched.is_counting = True
         try:
             watched.count = self._count(identity, watched, per_folder)
@@ -189,11 +191,14 @@ class Auditor:
         watched.used = meter.used()
         return watched
 
+    def _inodes_per_folder(self, identity: str) -> int | None:
+        return FOLDER_INODES if self._store.home(identity) else self._per_folder
+
     def _gap_in_terms(self, meter: Meter) -> str:
         """Returns what only a count can add to them; empty if nothing."""
         if meter.is_blank():
             return "its meter has lost its terms"
-        is_current = self._per_folder in (None, meter.terms().per_folder)
+        is_current = self._inodes_per_folder(meter.folder.name) in (None, meter.terms().per_folder)
         return "" if is_current else "its inodes are not known for these replica sets"
 
     def _is_due(self, watched: _Watched) -> bool:

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import argparse
+from contextlib import suppress
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import UNKNOWN, Subparsers, UsageError, print_lines
+from gluster_sidecar.common.kube.parse.claims import Claim
+from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.status import what_if
 from gluster_sidecar.status.overview import status
+from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import kube_node_names
 
 
@@ -40,8 +44,10 @@ def execute(options: argparse.Namespace) -> int:
     else:
         observations, settings = reader.observed()
         cluster = observations[-1].cluster
-        lose = options.verb == "lose"
-        answer = what_if.may_lose(cluster, nodes) if lose else what_if.may_remove(cluster, settings, nodes)
+        if options.verb == "lose":
+            answer = what_if.may_lose(cluster, nodes, _claims(reader))
+        else:
+            answer = what_if.may_remove(cluster, settings, nodes)
     if not what_if.is_followed(view):
         answer = what_if.Answer(
             None, ("there is no leader, so the reported state may be stale.", *answer.why)
@@ -49,3 +55,10 @@ def execute(options: argparse.Namespace) -> int:
     word, code = {True: ("YES", 0), False: ("NO", 1), None: ("NOT KNOWN", UNKNOWN)}[answer.may]
     print_lines(f"{word}: {answer.why[0]}", *answer.why[1:])
     return code
+
+
+def _claims(reader: Reader) -> tuple[Claim, ...]:
+    """The answer stands without them."""
+    with suppress(SidecarError):
+        return reader.with_homes(reader.users(0)[0])
+    return ()

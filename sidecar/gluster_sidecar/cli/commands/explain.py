@@ -45,6 +45,6 @@ def execute(options: argparse.Namespace) -> int:
         for claim in claims_called(known, what):
             if provisioned and claim.title in provisioned.full:
                 print_lines(f"PVC {claim.title} is full, so writes fail: delete files, or enlarge the PVC")
-        nodes = what_if.unwell_nodes(view)
+        nodes = what_if.unwell_nodes(view, claims_called(known, what))
     print_lines(*what_if.explain(observations[-1], settings, view, nodes))
     return 0

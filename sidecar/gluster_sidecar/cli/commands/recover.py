@@ -208,8 +208,13 @@ def _planned(steps: Survey, wanted: Recovery, options: argparse.Namespace) -> Re
     affected = _show_loss(steps, wanted)
     mixed = [claim.title for claim in affected if claim.is_mixed]
     rolled_back = {*wanted.rolled_back, *(_backed_up(name, affected) for name in options.roll_back)}
-    print_lines("All snapshots are lost, and their remains are set aside.")
-    print_lines("Deleted PVCs and set-aside entries lack files too, so earlier changes cannot be undone.")
+    if steps.spared:
+        print_lines("The other PVCs live on another replica set, and stay as they are, with their snapshots.")
+    print_lines(f"All {'other ' * bool(steps.spared)}snapshots are lost, and their remains are set aside.")
+    print_lines(
+        f"{'Other deleted' if steps.spared else 'Deleted'} PVCs and set-aside entries lack files too, so"
+        " earlier changes cannot be undone."
+    )
     if undecided := [title for title in mixed if title not in rolled_back]:
         print_lines(
             f"These PVCs would mix files of two times, which breaks a database: {', '.join(undecided)}."
@@ -258,7 +263,7 @@ def _refuse_nested(affected: Sequence[AffectedClaim], rolled_back: set[str]) -> 
 
 
 def _backed_up(name: str, affected: Sequence[AffectedClaim]) -> str:
-    title = title_of(name, [claim.title for claim in affected], "--roll-back: the storage has no PVC")
+    title = title_of(name, [claim.title for claim in affected], "--roll-back: the loss hits no PVC")
     if not any(claim.backup or claim.foreign or claim.within for claim in affected if claim.title == title):
         raise UsageError(f"--roll-back={name!r}: that PVC has no backup to go back to")
     return title

@@ -46,6 +46,7 @@ def execute(options: argparse.Namespace) -> int:
 def read_users(reader: Reader) -> tuple[tuple[Claim, ...], tuple[User, ...]]:
     """Reads the claims and their pods, and prints what it cannot read. Raises Unavailable."""
     known, using, hidden = reader.users()
+    known = reader.with_homes(known)
     for namespace, why in hidden.items():
         print_lines(f"which pods use PVCs of namespace {namespace} is not known: {why}")
     try:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from enum import StrEnum
 from typing import Final
 
 
 class DataState(StrEnum):
-    """The state of the worst replica set, because every claim's files are spread over all sets."""
+    """The state of a replica set, or of a claim. From best to worst."""
 
     WELL = "well"
     DEGRADED = "degraded"
@@ -39,3 +39,26 @@ WORDS: Final[Mapping[DataState, tuple[str, str]]] = {
     ),
 }
 """Reason and message of an Event."""
+
+
+def worst(states: Iterable[DataState]) -> DataState:
+    return max(states, key=[*DataState].index, default=DataState.WELL)
+
+
+def state_of_claim(home: int | None, sets: Sequence[DataState]) -> DataState:
+    """A single state stands for all sets."""
+    return sets[home - 1] if home and home <= len(sets) else worst(sets)
+
+
+def states_text(sets: Sequence[DataState]) -> str:
+    """
+    >>> states_text([DataState.WELL] * 2), states_text([DataState.WELL, DataState.FULL])
+    ('well', 'well full')
+    """
+    return " ".join(sets) if len(set(sets)) > 1 else worst(sets).value
+
+
+def parse_states(text: str) -> tuple[DataState, ...]:
+    """Reverses `states_text`. Any other text says that all is well."""
+    words = text.split()
+    return tuple(map(DataState, words)) if words and {*words} <= {*DataState} else (DataState.WELL,)

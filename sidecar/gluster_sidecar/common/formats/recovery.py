@@ -120,6 +120,8 @@ class Request:
     since: datetime | None = None
     """When the recovery began; None until it restores files."""
     mark: str = ""
+    spared: frozenset[str] = frozenset()
+    """The IDs of the folders that have lost nothing, and are left alone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,3 +144,5 @@ class Answer:
     """By title."""
     later_term: int = 0
     """Unless 0, nothing was done, because the volume has seen this term."""
+    spared: frozenset[str] = frozenset()
+    """The IDs of the folders whose home is this replica set."""

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from gluster_sidecar.contract import CLUSTER_DOMAIN, MemberState, host_name
+from gluster_sidecar.contract.homes import Request
 from gluster_sidecar.contract.witnesses import is_witness
 
 from .objects import Guarded, Member, Notes, Plan, Pod
@@ -55,6 +56,8 @@ class Cluster:
     disk_reach: Mapping[int, frozenset[str]] = field(default_factory=dict)
     """For each witness in `crowded_witnesses`, the Kubernetes nodes that can attach its disk; absent if not
     known."""
+    homes: Request | None = None
+    """What the CSI controller asks for; None if the stack provisions no PVCs."""
 
     @cached_property
     def _current_pods(self) -> Mapping[int, Pod]:

@@ -17,7 +17,7 @@ from gluster_sidecar.claims.copies.runner import Copies
 from gluster_sidecar.claims.empty_claims import EmptyClaims
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.removal import Removals
-from gluster_sidecar.claims.space import promises
+from gluster_sidecar.claims.space import promises, releases
 from gluster_sidecar.claims.store.bricks import Bricks
 from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.records import Damaged, Record
@@ -37,6 +37,7 @@ from .cluster import Cluster
 from .deferred import DeferredDeletions
 from .detacher import Detacher
 from .evictions import Evictions
+from .home_requests import HomeRequests
 from .leadership import CALL_SECONDS, Leadership
 from .publisher import Publisher
 from .schedules import scheduler
@@ -81,9 +82,11 @@ class Leader:
         self._cluster = Cluster(api, namespace)
         self.is_ephemeral, self.is_wanted = self._cluster.is_ephemeral, self._cluster.is_wanted
         self.refusals: dict[str, str] = {}
-        self._has_outage = False
+        self._down_sets = frozenset[int]()
         self._empty_claims = EmptyClaims(self.provisioner)
         self._space = promises.Space(self.provisioner, self._recount, self._announce)
+        self._releases = releases.Releases(self.provisioner, self._recount, self._announce)
+        self._home_requests = HomeRequests(api, namespace)
         self._outbox = EventRecorder(api, pod, USERS_SECONDS)
         self._full = set[str]()
         self._evictions = Evictions(api, self._outbox)
@@ -124,7 +127,8 @@ class Leader:
         self._every(stop, "outage", auditor.WATCH_SECONDS, self._note_outage)
         self._every(stop, "removals", 0.2, self._removals.round)
         self._every(stop, "scratch", 2.0, lambda: housekeeping.remove_scratch(self.provisioner))
-        self._every(stop, "space", promises.ROUND_SECONDS, self._space.round)
+        self._every(stop, "space", promises.ROUND_SECONDS, lambda: self._space.round(self._releases.backed))
+        self._every(stop, "homes", releases.ROUND_SECONDS, self._release_homes)
         self._every(stop, "snapshot API", 5.0, lambda: self._restart_for_snapshots(stop), always=True)
         self._every(stop, "guard", 0.5, self._guard, always=True)
         self._every(stop, "deleted objects", 2.0, self._release_deleted, always=True)
@@ -165,7 +169,18 @@ class Leader:
     def _load(self) -> None:
         if not self.leadership.is_ready():  # calls do not get through, so their absence says nothing
             self.provisioner.asked.update(dict.fromkeys(self.provisioner.asked.copy(), time.monotonic()))
-        self.leadership.load(self.provisioner.copies.cancel_all, self.provisioner.store.load)
+        self.leadership.load(self._begin_term, self.provisioner.store.load)
+
+    def _begin_term(self) -> None:
+        self.provisioner.copies.cancel_all()
+        self.provisioner.store.begin_term()
+
+    def _release_homes(self) -> None:
+        if (leaving := self._home_requests.leaving()) is not None:
+            request, store = self._releases.round(leaving), self.provisioner.store
+            used = sum(used for identity, used in self._recount.used.copy().items() if store.home(identity))
+            if self.leadership.is_ready():
+                self._home_requests.publish(request, used)
 
     def _count(self, *, only_small: bool = False) -> None:
         while self.leadership.is_ready() and self._recount.auditor.count(only_small=only_small):
@@ -192,7 +207,9 @@ class Leader:
                 self.provisioner.abandon(record.name)
 
     def _note_outage(self) -> None:
-        self._has_outage = Bricks(self.provisioner.store.root).has_outage()
+        self._down_sets = Bricks((store := self.provisioner.store).root).down_sets()
+        if store.lacks_records and not self._down_sets:
+            store.load()
 
     def _sources(self) -> report.Sources:
         return report.Sources(
@@ -202,6 +219,7 @@ class Leader:
             self._cluster.volumes(),
             self._cluster.snapshots(),
             self._removals.progress(),
+            self._publisher.last_entries() if self.provisioner.store.lacks_records else (),
         )
 
     def _note_usage(self) -> None:
@@ -287,7 +305,7 @@ class Leader:
             fenced=self._detacher.fenced,
             marks=self._cluster.marks(),
             refusals=self.refusals.copy(),
-            has_outage=self._has_outage,
+            down_sets=self._down_sets,
         )
         full = {entry.title for entry in self.report.entries if entry.is_full}
         for title in sorted(full - self._full):

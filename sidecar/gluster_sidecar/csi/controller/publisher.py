@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import json
 import time
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
-from gluster_sidecar.codec import encode
+from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.contract import CLAIMS_ANNOTATION, CLAIMS_NAME
-from gluster_sidecar.contract.claims import REPORT_KEY, Report
+from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 RENEW_SECONDS: Final = 60.0
 """What has not changed is written again this often, so that a reader can tell a dead controller."""
@@ -32,6 +34,12 @@ class Publisher:
                 self._path, {"data": {REPORT_KEY: json.dumps(encode(report), separators=(",", ":"))}}
             )
             self._report, self._reported_at = report, time.monotonic()
+
+    def last_entries(self) -> tuple[Entry, ...]:
+        """Returns those of the published report, which may be another controller's."""
+        with suppress(*MALFORMED_OBJECT_ERRORS):
+            return decode(Report, json.loads(self._api.get(self._path)["data"][REPORT_KEY])).entries
+        return ()
 
     def guard(self, in_use: str) -> None:
         if in_use != self._in_use or time.monotonic() - self._guarded_at > RENEW_SECONDS:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Final
@@ -12,6 +12,7 @@ from typing import Final
 from gluster_sidecar.claims.housekeeping import expiry
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.space import trash
+from gluster_sidecar.claims.store import homes
 from gluster_sidecar.claims.store.records import Record
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import ASIDE_PREFIX
@@ -43,16 +44,25 @@ class Sources:
     volumes: Users
     snapshots: Users
     removals: Mapping[str, Removed] = field(default_factory=dict)
+    published: Sequence[Entry] = ()
+    """The entries of the last report, which stand in for records that cannot be read."""
 
 
 def entries(sources: Sources) -> Iterator[Entry]:
     store = sources.provisioner.store
     known, damaged = store.all(), store.damaged()
-    yield from with_shares(known, (_entry(sources, record) for record in known if not record.aside))
+    found = with_shares(known, (_entry(sources, record) for record in known if not record.aside))
+    numbers = {each.name: number for number, each in enumerate(homes.sets(store.root), start=1)}
+    for entry in found:
+        yield replace(entry, home=numbers.get(home.set)) if (home := store.home(entry.id)) else entry
     users = {**(sources.volumes or {}), **(sources.snapshots or {})}
     for identity, why in sorted(damaged.items()):
         yield Entry(identity, State.DAMAGED, users[identity].title if identity in users else "", note=why)
-    for identity in sorted(users.keys() - {record.id for record in known} - damaged.keys()):
+    reported = {record.id for record in known} | damaged.keys()
+    if store.lacks_records:
+        yield from (replace(entry, used=None) for entry in sources.published if entry.id not in reported)
+        return
+    for identity in sorted(users.keys() - reported):
         if users[identity].is_provisioned:
             yield Entry(identity, State.DAMAGED, users[identity].title, note="the volume has no such folder")
 
@@ -128,7 +138,7 @@ def report(sources: Sources) -> Report:
         set_aside_bytes=sum(record.copied for record in set_aside),
         purgeable=sum(sources.used.get(record.id, 0) for record in owners if record.id in purgeable),
         unmeasured=Unmeasured(
-            used=unmeasured(State.READY) + len(provisioner.store.damaged()),
+            used=unmeasured(State.READY) + len(provisioner.store.damaged()) + provisioner.store.lacks_records,
             trashed=unmeasured(State.TRASHED, State.REMOVING),
             set_aside=sum(entry.used is None for entry in aside_entries),
         ),

@@ -11,7 +11,7 @@ from typing import Final
 from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.common.kube.parse.backup import backup_state
 from gluster_sidecar.contract import BACKUP, USAGE_ANNOTATION
-from gluster_sidecar.contract.claims import Entry, Report, State
+from gluster_sidecar.contract.claims import Entry, Report, State, has_files_on
 from gluster_sidecar.contract.usage import MOST_SNAPSHOTS, RENEWAL, Usage
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 
@@ -88,7 +88,8 @@ def usages(
         )
         if entry:
             used = None if claim.is_withdrawn else entry.used
-            yield claim, replace(usage, size=entry.size, used=used, has_outage=report.has_outage)
+            has_outage = has_files_on(entry.home, report.down_sets)
+            yield claim, replace(usage, size=entry.size, used=used, has_outage=has_outage)
         elif backup or claim.usage:
             yield claim, usage
 

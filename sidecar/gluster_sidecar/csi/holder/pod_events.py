@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.common.formats.data_state import WORDS, DataState
+from gluster_sidecar.common.formats.data_state import WORDS, DataState, parse_states, worst
 from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
-from gluster_sidecar.contract import DATA_ANNOTATION, REMOUNTED_REASON, SUBPATH_GONE_REASON, claims
+from gluster_sidecar.contract import (
+    DATA_ANNOTATION,
+    HOME_STATES_ANNOTATION,
+    REMOUNTED_REASON,
+    SUBPATH_GONE_REASON,
+    claims,
+)
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
@@ -67,6 +73,15 @@ def affected_pods(uses: Collection[Use], loss: Loss | Denial, proc: Path = Path(
     return {pod for pod in pods if pod.rpartition("/")[2] in group} or pods
 
 
+def _state_of(uses: Iterable[Use], annotations: Mapping[str, str]) -> DataState:
+    """Returns the worst state of a pod's claims, by the leader's annotations."""
+    spared = dict(word.partition("=")[::2] for word in annotations.get(HOME_STATES_ANNOTATION, "").split())
+    words = (
+        spared.get(claims.folder_id(use.directory), annotations.get(DATA_ANNOTATION, "")) for use in uses
+    )
+    return worst(parse_states(" ".join(words)))
+
+
 class PodEventRecorder:
     """`slices` returns the clients' last seen EndpointSlice, or raises ApiError while it is not known."""
 
@@ -74,7 +89,7 @@ class PodEventRecorder:
         self, record: Record, outbox: EventRecorder, slices: Callable[[], Iterable[dict[str, Any]]]
     ) -> None:
         self._record, self._outbox, self._slices = record, outbox, slices
-        self._state: str | None = None
+        self._annotations: Mapping[str, str] | None = None
 
     def remounted(self, use: Use) -> None:
         self._put(use.pod, REMOUNTED_REASON, REMOUNTED.format(use.volume), warning=True)
@@ -111,14 +126,16 @@ class PodEventRecorder:
             return
         if not found:
             return
-        before = self._state
-        self._state = next((marks[DATA_ANNOTATION] for marks in found if DATA_ANNOTATION in marks), "")
-        pods = {use.pod for use in self._record.all().values() if use.pod}
-        if before in (None, self._state) or self._state not in set(DataState) or len(pods) > FEW_PODS:
+        before = self._annotations
+        self._annotations = now = next((marks for marks in found if DATA_ANNOTATION in marks), {})
+        uses = self._record.all().values()
+        pods = {use.pod for use in uses if use.pod}
+        if before is None or before == now or not now or len(pods) > FEW_PODS:
             return
-        reason, message = WORDS[DataState(self._state)]
         for pod in sorted(pods):
-            self._put(pod, reason, message, warning=self._state != DataState.WELL)
+            its = [use for use in uses if use.pod == pod]
+            if (state := _state_of(its, now)) != _state_of(its, before):
+                self._put(pod, *WORDS[state], warning=state is not DataState.WELL)
 
     def _put(self, pod: str, reason: str, message: str, *, warning: bool, field_path: str = "") -> None:
         if pod.count("/") == 2:  # the pod is known, and recorded in this format

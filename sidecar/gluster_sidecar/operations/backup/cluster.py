@@ -13,7 +13,7 @@ from gluster_sidecar.common.kube.access import InPod
 from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.common.kube.informer import PAGE
 from gluster_sidecar.common.kube.paging import list_pages
-from gluster_sidecar.common.kube.parse.claims import claims
+from gluster_sidecar.common.kube.parse.claims import Claim, claims
 from gluster_sidecar.common.model import TaskState
 from gluster_sidecar.contract import (
     BACKUP_ANNOTATION,
@@ -85,7 +85,7 @@ class Cluster:
         self._api, self._namespace, self._volume = api, namespace, volume
         self._core = f"/api/v1/namespaces/{namespace}"
         self._reader = Reader(InPod(namespace, api))
-        self._doubt = ""
+        self._has_doubted = False
 
     def identity(self) -> str:
         """Differs for each storage cluster, also for one that replaces another under the same names."""
@@ -161,23 +161,34 @@ class Cluster:
         if (view := status(self._reader.read())).lost:
             raise Unusable(f"no backup is made or removed now. {view.summary} {view.advice[0]}")
 
-    def doubt(self) -> str:
-        """Says why the volume may show less than all files as they are; empty if it does not."""
-        end = time.monotonic() + (0 if self._doubt else SETTLE_SECONDS)
-        while (found := self._doubt_now()) and time.monotonic() < end:
+    def doubt(self, claim: LiveClaim) -> str:
+        """Says why the volume may show less than all of the claim's files as they are; empty otherwise."""
+        end = time.monotonic() + (0 if self._has_doubted else SETTLE_SECONDS)
+        while True:
+            doubts = self._doubts()
+            found = next((why for number, why in doubts if self._has_files_on(claim, number)), "")
+            if not found or time.monotonic() >= end:
+                self._has_doubted = bool(found or (doubts and self._has_doubted))
+                return found
             time.sleep(2)
-        self._doubt = found
-        return found
 
-    def _doubt_now(self) -> str:
+    def _doubts(self) -> list[tuple[int, str]]:
+        """Each has the number of its replica set, or 0 for all."""
         view = status(self._reader.read())
         if view.lost or not view.sets:
-            return f"the state of the volume is not known ({view.summary})"
+            return [(0, f"the state of the volume is not known ({view.summary})")]
+        doubts = []
         for one in view.sets:
             if not (one.available and any(not copy.arbiter for copy in one.in_sync)):
                 state = "is down" if one.available is False else "has no copy that is known to be in sync"
-                return f"replica set {one.number} {state}, so its files are missing or old"
-        return ""
+                doubts.append(
+                    (one.number, f"replica set {one.number} {state}, so its files are missing or old")
+                )
+        return doubts
+
+    def _has_files_on(self, claim: LiveClaim, number: int) -> bool:
+        (placed,) = self._reader.with_homes([Claim("", "", claim.folder)])
+        return not number or placed.has_files_on({number})
 
     def placement(self) -> object:
         return placement(self._reader.read())

@@ -117,7 +117,7 @@ class Run:
 
     @contextmanager
     def _snapshot_of(self, claim: LiveClaim) -> Iterator[str]:
-        if doubt := self.cluster.doubt():
+        if doubt := self.cluster.doubt(claim):
             raise Failed(doubt)
         self._begin(claim)
         with self.snapshots.of(claim) as folder:
@@ -188,7 +188,7 @@ class Run:
         _refuse_unfit(claim)
         if snapshot is None:
             self._begin(claim)
-        doubt, placement, now = self.cluster.doubt(), self.cluster.placement(), self.clock()
+        doubt, placement, now = self.cluster.doubt(claim), self.cluster.placement(), self.clock()
         was_frozen, days = bool(parent and parent.is_frozen), self.repository.restic.settings.reread_days
         parent = None if self.request.reread else save.usable_parent(parent, now, days)
 
@@ -230,7 +230,7 @@ class Run:
                     " backup now` again"
                 )
             self.repository.say(f"{claim.title}: deleted meanwhile")
-        elif troubles := [one for one in (doubt or self.cluster.doubt(), trouble) if one]:
+        elif troubles := [one for one in (doubt or self.cluster.doubt(claim), trouble) if one]:
             raise Failed("; ".join(troubles))
         elif saved:
             self._confirm(claim, saved)

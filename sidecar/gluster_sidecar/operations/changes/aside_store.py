@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import secrets
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from pathlib import Path
 
 from gluster_sidecar.claims.space.volume import NO_LIMIT, Volume
 from gluster_sidecar.claims.store import records, tree
@@ -42,7 +41,7 @@ class AsideStore:
         assert record.aside
         return Aside(self.volume.hidden / record.id, self.volume.root / record.aside.folder)
 
-    def begin(self, title: str, about: SetAside, scratch: Path, *, resumes: bool) -> Record:
+    def begin(self, title: str, about: SetAside, say: Callable[[str], None], *, resumes: bool) -> Record:
         """Goes on with the entry of an interrupted attempt, so that one undo reverses all attempts."""
         for record in self.all():
             if record.aside and replace(record.aside, former_mark=about.former_mark) == about:
@@ -51,12 +50,12 @@ class AsideStore:
                 self.update(record, is_finished=True)
         identity, now = ASIDE_PREFIX + secrets.token_hex(4), datetime.now(UTC).replace(microsecond=0)  # noqa: TID251
         record = Record(identity, LEAST_SIZE, now, title, id=identity, state=State.READY, aside=about)
-        ((draft := scratch / identity) / DATA).mkdir(parents=True)
-        draft.chmod(0o711)
-        Aside(draft, self.volume.root / about.folder).imitate(())
-        Meter(draft).set(limit=NO_LIMIT)
-        records.write(draft, record)
-        draft.rename(self.volume.hidden / identity)
+        with self.volume.workplace(identity, say, about.folder, is_kept=True) as draft:
+            (draft / DATA).mkdir()
+            draft.chmod(0o711)
+            Aside(draft, self.volume.root / about.folder).imitate(())
+            Meter(draft).set(limit=NO_LIMIT)
+            records.write(draft, record)
         records.sync(self.volume.hidden)
         return record
 

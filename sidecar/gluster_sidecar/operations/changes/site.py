@@ -50,7 +50,7 @@ class VolumeSite:
         self.make_room(NAME_BYTES)
         with (
             self.volume.opened(self.about.folder, make=not is_provisioned(self.about.folder)),
-            self.volume.workplace(secrets.token_hex(8), self.say) as place,
+            self.volume.workplace(secrets.token_hex(8), self.say, self.about.folder) as place,
             self._bypassing_meter(),
         ):
             yield place
@@ -59,8 +59,9 @@ class VolumeSite:
     def aside(self, *, is_needed: bool = True, is_last: bool = True) -> Iterator[Aside]:
         self.keeps_journal |= is_needed
         store = AsideStore(self.volume)
-        with self.scratch() as place:
-            record = store.begin(self.title, self.about, place, resumes=self.resumes)
+        self.make_room(NAME_BYTES)
+        with self.volume.opened(self.about.folder, make=not is_provisioned(self.about.folder)):
+            record = store.begin(self.title, self.about, self.say, resumes=self.resumes)
         self.aside_id = record.id
         try:
             with self._bypassing_meter():

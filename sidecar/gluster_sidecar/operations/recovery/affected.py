@@ -169,8 +169,8 @@ def with_enclosing(affected: Sequence[AffectedClaim], left_out: Collection[str])
             yield replace(claim, within=next(filter(None, map(titles.get, (folder, *folder.parents))), ""))
 
 
-def snapshot_titles(source: Source) -> list[str]:
-    """Names the storage's VolumeSnapshots that Kubernetes shows as ready."""
+def snapshot_titles(source: Source, spared: Collection[str]) -> list[str]:
+    """Names the storage's VolumeSnapshots that Kubernetes shows as ready, except those with these IDs."""
     try:
         contents = source.get(f"{SNAPSHOTS_API}/volumesnapshotcontents", {})["items"]
     except Unavailable:  # the cluster has no snapshots at all
@@ -180,6 +180,7 @@ def snapshot_titles(source: Source) -> list[str]:
         for item in contents
         if item["spec"]["driver"] == driver_name(source.namespace)
         and (item.get("status") or {}).get("readyToUse")
+        and item["status"].get("snapshotHandle") not in spared
     )
 
 

@@ -4,21 +4,23 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 from typing import Final
 from uuid import uuid4
 
-from gluster_sidecar.claims.space import room
+from gluster_sidecar.claims.space import room, trash
 from gluster_sidecar.claims.space.volume import NO_LIMIT, Volume
-from gluster_sidecar.claims.store import folder_notes, meter, records, tree
+from gluster_sidecar.claims.store import folder_notes, homes, meter, records, tree
 from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.records import LEAST_SIZE, Damaged, Lending, Record
 from gluster_sidecar.common.formats.recovery import DeclaredClaim, Reported
 from gluster_sidecar.contract.changes import ASIDE_PREFIX, SetAside
-from gluster_sidecar.contract.claims import DATA, FOLDER, State, directory
+from gluster_sidecar.contract.claims import DATA, FOLDER, Placement, State, directory
 from gluster_sidecar.operations import marks
 
 REMAINS: Final = "pvc-remains-"
@@ -26,9 +28,10 @@ REMAINS: Final = "pvc-remains-"
 
 
 class ClaimFolders:
-    """Methods raise OSError."""
+    """Leaves the folders with the IDs `spared` alone. Methods raise OSError."""
 
-    def __init__(self, root: Path, now: datetime) -> None:
+    def __init__(self, root: Path, now: datetime, spared: Collection[str] = ()) -> None:
+        self._spared, self._assigned = spared, Counter[str]()
         self._volume, self._store, self._now = Volume(root), Store(root / FOLDER), now.replace(microsecond=0)
 
     def rebuild(self, claims: Sequence[DeclaredClaim], reported: Reported | None = None) -> None:
@@ -63,9 +66,11 @@ class ClaimFolders:
                 if record.state is State.READY:  # the controller would take its own correction for growth
                     quota = meter.Meter(folder)
                     quota.set(base=self._usage(identity) - quota.counters().net)
+        for identity in self._identities():
+            folder_notes.set_rebuilt(self._store.folder(identity), False)
 
     def _identities(self) -> set[str]:
-        return set(filter(records.ID.fullmatch, os.listdir(self._store.root)))
+        return set(filter(records.ID.fullmatch, os.listdir(self._store.root))).difference(self._spared)
 
     def _read(self, identity: str) -> Record | None:
         try:
@@ -108,14 +113,34 @@ class ClaimFolders:
 
     def _provide(self, claim: DeclaredClaim, reported: Reported) -> None:
         declared = self._owner(claim, reported) if claim.borrowers else self._declared(claim)
+        self._make_folder(declared)
         self._write(record := self._read(claim.id) or declared)
         for borrower in claim.borrowers:
+            if homes.of(self._store.folder(claim.id)):
+                with suppress(FileExistsError):
+                    homes.create_beside(self._store.folder(borrower.id), self._store.folder(claim.id))
             view = replace(self._declared(borrower), source=claim.id, origin=claim.id, is_view=True)
             self._write(self._read(borrower.id) or view)
         (data := self._store.folder(claim.id) / DATA).mkdir(0, exist_ok=True)
         if not data.stat().st_mode & 0o777:
             os.chown(data, record.parameters.owner, record.parameters.group)
             data.chmod(record.parameters.mode)
+
+    def _make_folder(self, record: Record) -> None:
+        """A lost PVC gets a home only where its whole size is free, because no controller could release it
+        during the restore."""
+        folder = self._store.folder(record.id)
+        rooms = {
+            each.name: each.room for each in homes.sets(self._store.root) if each.room and not each.is_leaving
+        }
+        if rooms and record.parameters.placement is Placement.HOME and not folder.exists():
+            name = max(rooms, key=lambda name: rooms[name].free - self._assigned[name])
+            if record.size <= min(trash.spare(rooms[name]) - self._assigned[name], rooms[name].size // 2):
+                with suppress(homes.NotYet):
+                    homes.create(folder, homes.Home(name, record.id))
+                    self._assigned[name] += record.size
+        if folder.exists() and homes.of(folder):
+            folder_notes.set_rebuilt(folder, True)
 
     def _retire(self, identity: str, reported: Reported) -> None:
         """Deals with a folder that no PVC writes to."""

@@ -56,7 +56,10 @@ class RecoveryJob:
                 self._record(phase=Phase.DONE)
                 say("A disk is back, so the recovery is called off. See `kubectl gluster status`.")
                 return
+            self._survey.find_spared(self._recovery)
             self._rebuild(view, reported)
+        else:
+            self._survey.find_spared(self._recovery)
         self._stop_others()
         restored = [claim for claim in self._survey.claims() if claim.is_restored(self._recovery.rolled_back)]
         self._record(phase=Phase.FILES)
@@ -136,13 +139,20 @@ class RecoveryJob:
         declared, mark = tuple(claim.declared for claim in restored), recovery.mark if view.backups else ""
         self._change(view, view.sets[0], Verb.FINISH, Request(declared, mark=mark))
         self._record(phase=Phase.DONE)
-        for line in summary_lines(recovery, lacking, marked, snapshot_titles(storage), storage.namespace):
+        for line in summary_lines(
+            recovery, lacking, marked, snapshot_titles(storage, self._survey.spared), storage.namespace
+        ):
             say(line)
 
     def _change(self, view: View, replica_set: Set, verb: Verb, request: Request) -> None:
         has_told = False
         while True:
-            answer = self._survey.ask(view, replica_set, verb, replace(request, term=self._recovery.term))
+            answer = self._survey.ask(
+                view,
+                replica_set,
+                verb,
+                replace(request, term=self._recovery.term, spared=self._survey.spared),
+            )
             if answer.error == BUSY:
                 if not has_told:
                     say(f"Waiting for replica set {replica_set.number}: {BUSY}")

@@ -31,13 +31,14 @@ def survey(brick: Path, request: Request) -> Answer:
         survivors={
             claim.title: survivors.count(brick, claim.folder, claim.backed_up, until)
             for claim in request.claims
-        }
+        },
+        spared=survivors.spared(brick),
     )
 
 
 def perform(verb: Verb, brick: Path, root: Path, request: Request) -> Answer:
     """Changes the volume that is mounted at `root`. Raises OSError."""
-    folders = ClaimFolders(root, datetime.now(UTC))  # noqa: TID251
+    folders = ClaimFolders(root, datetime.now(UTC), request.spared)  # noqa: TID251
     try:
         with fenced(Volume(root), request.term):
             if verb is Verb.FOLDERS:

@@ -11,6 +11,7 @@ from gluster_sidecar.common.formats.recovery import BUSY, FROM_STDIN, Answer, Ph
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import BACKUP_ANNOTATION
+from gluster_sidecar.contract.claims import folder_id
 from gluster_sidecar.contract.tools import RECOVER
 from gluster_sidecar.operations.backup.catalog import Backup, Description, Listed
 from gluster_sidecar.operations.jobs.runner import JobFailed
@@ -47,6 +48,8 @@ class Survey:
     list_backups: Callable[[], Sequence[Listed]]
     restores: bool
     foreign_backups: bool = False
+    spared: frozenset[str] = frozenset()
+    """The IDs of the folders that have lost nothing. `claims` leaves those out."""
 
     def observe(self) -> tuple[Cluster, View]:
         view = status(objects := self.reader.read())
@@ -54,8 +57,15 @@ class Survey:
             raise Unavailable(f"{view.summary} {view.advice[0]}")
         return picture(objects).cluster, view
 
+    def find_spared(self, recovery: Recovery) -> None:
+        """Asks the bricks that are left, because the controller's report may be older than a release."""
+        view = self.observe()[1]
+        answers = (self.ask(view, each, Verb.SURVEY, Request()) for each in surviving(view, recovery))
+        self.spared = frozenset[str]().union(*(answer.spared for answer in answers))
+
     def survey(self, recovery: Recovery) -> list[AffectedClaim]:
         """Changes nothing."""
+        self.find_spared(recovery)
         affected, view = self.claims(), self.observe()[1]
         request, sets = Request(tuple(claim.declared for claim in affected)), surviving(view, recovery)
         if recovery.phase is Phase.FILES:
@@ -92,6 +102,8 @@ class Survey:
     def claims(self) -> list[AffectedClaim]:
         claims = []
         for claim in affected_claims(self.reader.source, self._backups.newest):
+            if folder_id(claim.declared.folder) in self.spared:
+                continue
             if claim.backup is None or claim.backup.storage == self._backups.storage:
                 claims.append(claim)
             elif self.foreign_backups:  # a PVC that was restored from it is always younger

@@ -12,11 +12,11 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims.copies.engine import files
-from gluster_sidecar.claims.store import tree
+from gluster_sidecar.claims.store import folder_notes, homes, records, tree
 from gluster_sidecar.common.formats.recovery import Survivors
 from gluster_sidecar.common.gluster.file_times import volume_ctime
 from gluster_sidecar.common.system.brick_files import is_link_file
-from gluster_sidecar.contract.claims import FOLDER
+from gluster_sidecar.contract.claims import FOLDER, State
 
 THREADS: Final = 8
 _ACLS: Final = frozenset({"system.posix_acl_access", "system.posix_acl_default"})
@@ -62,12 +62,35 @@ def count(brick: Path, folder: str, backed_up: float = 0.0, until: float | None 
     return Survivors(total, latest, length, newer, newer_length)
 
 
+def spared(brick: Path) -> frozenset[str]:
+    """Returns the IDs of the folders whose home is this brick's replica set."""
+    with tree.unless_gone(), tree.opened(brick, (FOLDER,), os.O_RDONLY) as shelf:
+        folders = (brick / FOLDER / name for name in os.listdir(shelf) if records.ID.fullmatch(name))
+        return frozenset(
+            folder.name
+            for folder in folders
+            if _is_home(folder) and _is_in_use(folder) and not folder_notes.rebuilt(folder)
+        )
+    return frozenset()
+
+
+def _is_in_use(folder: Path) -> bool:
+    """An unfinished copy may have lost its source."""
+    return any(any(folder.glob(f".record.{state}*")) for state in (State.READY, State.TRASHED))
+
+
+def _is_home(folder: Path) -> bool:
+    return homes.MARK in os.listxattr(folder, follow_symlinks=False)
+
+
 def spread_folders(brick: Path, mount: Path) -> None:
-    """Gives the empty sets all folders of this brick. A listing takes each folder from one set only, so until
-    then it omits folders that still have files."""
+    """Gives the empty sets the spread folders of this brick. A listing takes each folder from one set only,
+    so until then it omits folders that still have files."""
     running = deque[Future[None]]()
     with ThreadPoolExecutor(THREADS) as pool:
         for listing in _walk(brick, is_root=True):
+            if listing.names == (FOLDER,):
+                listing.folders[:] = [name for name in listing.folders if not _is_home(brick / FOLDER / name)]
             attributes, xattrs = os.fstat(listing.handle), files.xattrs_of(listing.handle)
             running.append(pool.submit(_spread, mount, listing, attributes, xattrs))
             if len(running) > 4 * THREADS or listing.folders:  # a folder before those in it

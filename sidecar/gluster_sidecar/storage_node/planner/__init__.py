@@ -31,6 +31,7 @@ from .engine import Decision, Rule, decide, is_leader
 from .expand import create_volume, expand, set_options, start_volume
 from .heal import launch_heal
 from .health import needs_heals, note_health
+from .homes import begin_homes, release_homes
 from .local_rules import (
     dissolve,
     probe_forgotten_peers,
@@ -93,13 +94,15 @@ RULES: Final[tuple[Rule, ...]] = (
     await_volume_state,
     note_health,
     await_starts,
-    launch_heal,  # before the two rules that wait for as long as data moves, which can take days
+    launch_heal,  # these two precede the rules that wait for as long as data moves, which can take days
+    release_homes,
     watch_removal,
     watch_rebalance,
     encrypt,
     invite,
     create_volume,
     set_options,
+    begin_homes,
     start_volume,
     replace_lost_sets,
     replace_lost,

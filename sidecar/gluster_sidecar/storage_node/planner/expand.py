@@ -23,6 +23,7 @@ from .actions import (
     Wait,
 )
 from .engine import is_in_backoff
+from .homes import awaits_marks
 from .queries import connected_nodes, is_ready, pool_of, the_nodes, volume_of
 from .safety import why_unsafe
 from .sets import bricks_on, new_sets, nodes_joining, planned_settings, waiting_nodes
@@ -133,6 +134,9 @@ def expand(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         return
     if why := _why_unconnected(cluster, joining):
         yield Wait(f"waiting to add bricks: {why}", alone=True)
+        return
+    if awaits_marks(cluster, volume, joining):
+        yield Wait("waiting to add bricks: the PVCs get their homes first, so that no file moves", alone=True)
         return
     bricks = bricks_on(cluster, joining)
     if cluster.notes.unproven & set(bricks):  # left over from a refused replacement

@@ -11,6 +11,7 @@ from gluster_sidecar.contract.settings import Settings
 
 from .actions import NoteBalanced, NoteRebalance, StartRebalance, Step, StopRebalance, Wait
 from .engine import is_in_backoff, retry_clause
+from .homes import is_releasing
 from .moves import progress_clause, unmoved_clause
 from .queries import node_clients, volume_of
 from .replacement import can_replace
@@ -56,6 +57,8 @@ def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield NoteBalanced(bricks)
     elif unsafe := why_unsafe(cluster, volume):
         yield Wait(f"waiting to start a rebalance: {unsafe}", alone=True)
+    elif is_releasing(cluster):
+        yield Wait("waiting to start a rebalance: the controller releases the homes of PVCs", alone=True)
     elif late := why_clients_are_late(cluster, volume):
         yield Wait(f"waiting to start a rebalance: {late}", alone=True)
     elif is_in_backoff(cluster, step := StartRebalance(volume.name)):

@@ -21,6 +21,7 @@ from .actions import (
 )
 from .capacity import why_data_does_not_fit
 from .engine import is_in_backoff, retry_clause
+from .homes import may_have_homes
 from .moves import progress_clause, unmoved_clause
 from .queries import bricks_not_up, is_healthy_peer, pool_of, the_bricks, the_nodes, volume_of
 from .replacement import can_replace
@@ -118,6 +119,8 @@ def drain(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield Wait(f"unable to drain {nodes}: {unsafe}", alone=True)
     elif too_much := why_data_does_not_fit(cluster, volume, sets):
         yield Wait(f"unable to drain {nodes}: {too_much}", alone=True)  # those who join bring room
+    elif may_have_homes(cluster, volume, sets):
+        yield Wait(f"waiting to drain {nodes}: the controller releases the PVCs that live there", alone=True)
     else:
         bricks = tuple(brick.id for replica_set in sets for brick in replica_set)
         step = StartRemoval(volume.name, bricks)

@@ -16,6 +16,7 @@ from gluster_sidecar.contract.lists import brick_lines, clipped, format_brick_li
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.storage_node.planner import Decision
+from gluster_sidecar.storage_node.planner.homes import bricks_to_clear
 from gluster_sidecar.storage_node.planner.queries import nodes_that_had_bricks
 
 from . import rates
@@ -82,6 +83,7 @@ def status_document(
         str(StatusKey.PACE): rates.text(cluster.own.pace),
         **({str(StatusKey.WATCH): cluster.own.watch} if cluster.own.watch else {}),
         **_peers(cluster),
+        **_leaving(cluster),
     }
 
 
@@ -145,6 +147,11 @@ def _brick(brick: str, online: bool | None) -> Brick:
 
 def _split_brain(volume: Volume | None) -> str:
     return "" if volume is None or volume.split_brain is None else str(volume.split_brain)
+
+
+def _leaving(cluster: Cluster) -> dict[str, str]:
+    is_needed = cluster.homes is not None and cluster.volume is not None
+    return {str(StatusKey.LEAVING): "\n".join(sorted(bricks_to_clear(cluster)))} if is_needed else {}
 
 
 def _peers(cluster: Cluster) -> dict[str, str]:

@@ -17,6 +17,7 @@ from typing import Final
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Cluster, Volume
 from gluster_sidecar.contract import KIND_LABEL, MEMBER_TELEMETRY, STATUS_TELEMETRY, Kind, Stage
+from gluster_sidecar.contract.homes import BYTES_KEY
 from gluster_sidecar.storage_node import planner
 
 LOOK_SECONDS: Final = 90
@@ -51,6 +52,7 @@ class Mark:
 
 
 _TELEMETRY: Final[Mapping[str, frozenset[str]]] = {
+    Kind.HOMES: frozenset({BYTES_KEY}),
     Kind.MEMBER: MEMBER_TELEMETRY,
     Kind.STATUS: STATUS_TELEMETRY,
 }

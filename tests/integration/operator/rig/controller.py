@@ -21,7 +21,7 @@ from .storage import CLAIMS
 TRASH_DAYS = 7
 _LEFT_OUT = (
     *("snapshot API", "snapshot class", "attachments", "deleted objects", "deferred deletions"),
-    *("headroom", "schedules", "versions"),
+    *("headroom", "schedules", "versions", "homes"),
 )
 
 

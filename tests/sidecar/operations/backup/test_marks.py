@@ -69,7 +69,7 @@ class Site:
     def __init__(self, root):
         self.root, self.api, self.lines = root, Kubernetes(), []
         self.cluster = Cluster(self.api, "default", "data")
-        self.cluster.require_no_loss = self.cluster.doubt = self.cluster.placement = lambda: ""
+        self.cluster.require_no_loss = self.cluster.doubt = self.cluster.placement = lambda *_: ""
         for name, folder in FOLDERS.items():
             self.api.add(name, folder)
             (root / folder).mkdir(parents=True, exist_ok=True)

@@ -1,6 +1,7 @@
 """The plan, the choice of backups, the marks, and several commands at once."""
 
 import errno
+import os
 import re
 import time
 from copy import deepcopy
@@ -8,6 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.claims.space.volume import Volume
+from gluster_sidecar.claims.store import folder_notes, homes
 from gluster_sidecar.claims.store.meter import Meter
 from gluster_sidecar.cli.arguments import parse
 from gluster_sidecar.cli.commands import recover
@@ -38,6 +40,22 @@ def data(site):
     ].at.timestamp():
         pass  # the file system's clock is coarse
     return data
+
+
+def test_a_pvc_whose_home_is_left_is_neither_restored_nor_marked(site, data):
+    site.patch.setattr(homes, "MARK", "user.home")  # only root can set the real one
+    for name in ("away", "remade"):
+        os.setxattr(site.folder(f"pvc-{name}").parent, homes.MARK, f"pvc-{name}".encode())
+        site.declare(name)
+        site.back_up(name, name)
+    folder_notes.set_rebuilt(site.store.folder("pvc-remade"), True)  # by an earlier attempt
+    snapshot = site.folder("snapshot-away", is_snapshot=True).parent
+    os.setxattr(snapshot, homes.MARK, b"pvc-away")
+    output = site.recover("--yes")
+    assert [item for item in site.restores[0] if "=shop/" in item] == ["aaaa=shop/db", "remade=shop/remade"]
+    assert ("shop/away" in output, site.mark("away"), (snapshot / "data/table").exists()) == (False, "", True)
+    assert folder_notes.mark(site.store.folder("pvc-away")) == ""
+    assert not folder_notes.rebuilt(site.store.folder("pvc-remade"))
 
 
 def fail(why="the store does not answer"):

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from gluster_sidecar.common.formats.data_state import DataState
+from gluster_sidecar.common.formats.data_state import DataState, worst
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.snapshot import picture
-from gluster_sidecar.storage_node.report.data import data_state
+from gluster_sidecar.storage_node.report.data import set_states
 from gluster_sidecar.storage_node.report.replicas import CopyState, is_available, quorum
 from gluster_sidecar.storage_node.sidecar.metrics import gauges
 
@@ -50,4 +50,4 @@ def test_status_metrics_and_events_agree(scene, in_sync, told):
     metrics = dict(gauges._of_volume(cluster, cluster.pool.volume))
     assert [len(one.in_sync) for one in status(objects).sets] == in_sync
     assert [metrics["gluster_set_copies_in_sync", number] for number in "12"] == in_sync
-    assert data_state(cluster) is told
+    assert worst(set_states(cluster)) is told

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 import pytest
-from gluster_sidecar.common.formats.data_state import DataState
+from gluster_sidecar.codec import encode
+from gluster_sidecar.common.formats.data_state import DataState, worst
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
-from gluster_sidecar.contract import DATA_ANNOTATION, STATUS_NAME, StatusKey
+from gluster_sidecar.contract import CLAIMS_NAME, DATA_ANNOTATION, STATUS_NAME, StatusKey
+from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State, directory
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.holder.client_reports import InUse, Limit
 from gluster_sidecar.csi.holder.pod_events import FEW_PODS, PodEventRecorder
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.storage_node.report.data import data_state
+from gluster_sidecar.storage_node.report.data import set_states
 from gluster_sidecar.storage_node.sidecar.observe.observer import Seen
 from gluster_sidecar.storage_node.sidecar.publish.claim_events import FEW_NODES, LASTS_SECONDS, Users
 
@@ -26,9 +30,11 @@ from tests.sidecar.status.samples import volume
 from tests.sidecar.storage_node.planner.worlds import formed, lose_disk
 from tests.sidecar.world import World, brick
 
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
+
 
 def of(world: World) -> DataState | None:
-    return data_state(world.cluster(1))
+    return worst(set_states(world.cluster(1)))
 
 
 def test_a_set_that_is_down_to_one_copy_is_degraded_until_both_are_in_sync() -> None:
@@ -69,6 +75,8 @@ class Server(Api):
         self.error: ApiError | None = None
         self.told = ""
         self.annotation: str | None = None
+        self.annotations: dict[str, str] = {}
+        self.entries: tuple[Entry, ...] = ()
         self.events: list[Object] = []
 
     def get(self, path: str, query: Any = None) -> Object:
@@ -76,6 +84,8 @@ class Server(Api):
             raise self.error
         if path.endswith("/pods"):
             return {"items": [{}] * min(self.machines, int(query["limit"]))}
+        if path.endswith(CLAIMS_NAME):
+            return {"data": {REPORT_KEY: json.dumps(encode(Report(NOW, 0, 0, 0, entries=self.entries)))}}
         start = int(query.get("continue", 0))
         end = start + int(query["limit"])
         rest = str(end) if end < len(self.volumes) else ""
@@ -86,6 +96,7 @@ class Server(Api):
             self.told = change["data"][StatusKey.TOLD]
         else:
             self.annotation = change["metadata"]["annotations"][DATA_ANNOTATION]
+            self.annotations = {key: text for key, text in change["metadata"]["annotations"].items() if text}
         return {}
 
     def create(self, path: str, body: Any) -> Object:
@@ -181,7 +192,7 @@ def test_pods_get_events_if_there_are_few(tmp_path: Path, pods: int, told: int) 
     for number in range(pods):
         for claim in ("a", "b"):
             record.put(f"/{number}/{claim}", Use("v", "data", pod=f"web/pod-{number}/uid-{number}"))
-    one = PodEventRecorder(record, box, lambda: [{"metadata": {"annotations": marks}}])
+    one = PodEventRecorder(record, box, lambda: [{"metadata": {"annotations": marks.copy()}}])
     marks[DATA_ANNOTATION] = "degraded"
     one.refresh()
     assert box.events == [], "the holder before this one has told it"
@@ -190,6 +201,27 @@ def test_pods_get_events_if_there_are_few(tmp_path: Path, pods: int, told: int) 
     one.refresh()
     assert len(box.events) == told
     assert {event.reason for event in box.events} <= {"StorageUnavailable"}
+
+
+def test_only_the_claims_and_pods_with_files_on_a_set_learn_of_its_outage(tmp_path: Path) -> None:
+    server, record, box = Server(0), Record(tmp_path / "published.json"), Box()
+    for name, home in {"first": 1, "second": 2, "spread": None}.items():
+        server.volumes.append(volume("web", name, directory=directory(f"pvc-{name}")))
+        server.entries += (Entry(f"pvc-{name}", State.READY, home=home),)
+        record.put(f"/{name}", Use("v", "data", directory(f"pvc-{name}"), pod=f"web/{name}/uid"))
+    holder = PodEventRecorder(record, box, lambda: [{"metadata": {"annotations": server.annotations}}])
+    holder.refresh()
+    world = formed(1, 2, 3, 4)
+    for world.down, told in [
+        ({3, 4}, ["StorageUnavailable second", "StorageUnavailable spread"]),
+        ({2, 3, 4}, ["StorageDegraded first"]),
+        ({2}, ["StorageRecovered second", "StorageDegraded spread"]),
+        (set(), ["StorageRecovered first", "StorageRecovered spread"]),
+    ]:
+        assert Leader(server, world).leads() == told
+        box.events.clear()
+        holder.refresh()
+        assert [f"{event.reason} {event.name}" for event in box.events] == told
 
 
 def test_only_the_pods_of_a_claim_at_its_limit_are_told_how_to_raise_it(tmp_path: Path) -> None:

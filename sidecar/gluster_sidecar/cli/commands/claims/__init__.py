@@ -195,13 +195,14 @@ def format_claims(rows: Iterable[Listed]) -> Iterator[str]:
             row.claim,
             size(row.size) if row.size else "-",
             row.usage,
+            row.placement,
             _some(row.pods),
             _some(row.snapshots),
             "; ".join(filter(None, (row.warning, row.note))),
         )
         for row in rows
     ]
-    return table([("PVC", "SIZE", "USED", "PODS", "SNAPSHOTS", "NOTE"), *cells])
+    return table([("PVC", "SIZE", "USED", "HOME", "PODS", "SNAPSHOTS", "NOTE"), *cells])
 
 
 def format_totals(by_namespace: Iterable[NamespaceTotal]) -> Iterator[str]:

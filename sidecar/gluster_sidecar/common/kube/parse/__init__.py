@@ -4,6 +4,7 @@ Anybody can change a ConfigMap. One that does not parse is ignored and reported 
 everything else continues.
 """
 
+from .homes import homes
 from .nodes import bricks_guarded, disk_reach, guarded, open_zones, pod
 from .plan import as_it_is, plan
 from .reports import format_blames, format_unclean, member, members
@@ -19,6 +20,7 @@ __all__ = [
     "format_blames",
     "format_unclean",
     "guarded",
+    "homes",
     "is_there",
     "member",
     "members",

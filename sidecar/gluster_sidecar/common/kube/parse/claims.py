@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
 from typing import Any
 
 from gluster_sidecar.contract import BACKUP, RESTORING_ANNOTATION, WITHDRAWN_ANNOTATION, driver_name
 from gluster_sidecar.contract.changes import MAINTENANCE
-from gluster_sidecar.contract.claims import FOLDER, OWNER_ATTRIBUTE, is_provisioned
+from gluster_sidecar.contract.claims import (
+    FOLDER,
+    OWNER_ATTRIBUTE,
+    Report,
+    folder_id,
+    has_files_on,
+    is_provisioned,
+)
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
@@ -31,10 +38,15 @@ class Claim:
     """The ID of the claim whose files it borrows; empty for none."""
     is_withdrawn: bool = False
     """Whether that claim no longer shares them with it."""
+    home: int | None = None
+    """The number of the replica set that has all its files; None if they are spread, or if not known."""
 
     @property
     def title(self) -> str:
         return f"{self.namespace}/{self.name}"
+
+    def has_files_on(self, sets: Collection[int]) -> bool:
+        return has_files_on(self.home, sets)
 
     def path_to(self, path: str) -> str | None:
         """Returns a path of the volume relative to this claim's folder; None if its pods cannot see it.
@@ -72,6 +84,11 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
         except MALFORMED_OBJECT_ERRORS:
             continue
     return tuple(sorted(found, key=lambda claim: claim.title))
+
+
+def with_homes(known: Iterable[Claim], report: Report | None) -> tuple[Claim, ...]:
+    homes = report.homes if report else {}
+    return tuple(replace(claim, home=homes.get(folder_id(claim.folder))) for claim in known)
 
 
 def marks(items: Iterable[dict[str, Any]]) -> dict[str, str]:

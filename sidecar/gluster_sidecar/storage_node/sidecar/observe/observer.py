@@ -43,6 +43,7 @@ from gluster_sidecar.contract import (
     parse_marked,
     volume_name,
 )
+from gluster_sidecar.contract.homes import HOMES_NAME
 from gluster_sidecar.contract.settings import Identity, Settings
 from gluster_sidecar.errors import ActionError, ObservationError
 from gluster_sidecar.storage_node.planner.crash_recovery import power_cut_to_report
@@ -155,6 +156,7 @@ class Observer:
             plan = parse.as_it_is(members)
             unreadable.insert(0, str(error))  # report first what `up` waits for
         notes, wrong = self._read.notes(maps.get(STATUS_NAME))
+        homes, misread = parse.homes(maps.get(HOMES_NAME))
         cluster = Cluster(
             at=datetime.now(UTC),  # noqa: TID251
             me=self.identity.node,
@@ -166,7 +168,8 @@ class Observer:
             notes=notes,
             pool=None,
             holds_lease=holds_lease,
-            unreadable=(*unreadable, *wrong),
+            unreadable=(*unreadable, *wrong, *misread),
+            homes=homes,
         )
         # Check before querying glusterd: if no restart is pending now, the answers come from the new one.
         ending = self._restart_note().exists()
