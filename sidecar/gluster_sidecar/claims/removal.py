@@ -3,7 +3,8 @@
 Each brick deletes its own copy, which takes a few requests for all files (posix-purge.c in
 sidecar/glusterfs). A brick that has missed a rename may still have a folder here that has moved to a living
 claim. So the bricks first count the files, and delete only once all have answered and none has a mark on a
-folder. Until then, and with `performance.nl-cache`, ordinary requests remove one name at a time.
+folder. Until then, and with `performance.nl-cache`, ordinary requests remove one name at a time. The bricks
+refuse to count while a rebalance works in the folder, which leaves it on seeing an attribute (dht-mover.c).
 """
 
 from __future__ import annotations
@@ -38,6 +39,7 @@ SURVEY_SECONDS: Final = 30.0
 RETRY_SECONDS: Final = 2.0
 _TOTAL: Final = "user.claim.files"
 """An attribute of the record. It records that deletion is safe, because deleting erases the evidence."""
+_REMOVED: Final = "user.claim.removed"
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +78,8 @@ class _Removal:
     def _steps(self) -> Generator[float, None, None]:
         """This and what it calls yield after each short piece of work the seconds until the next."""
         self._recall()
+        with suppress(OSError):  # on a full disk, a rebalance leaves the folder only when it is through
+            os.setxattr(self._folder, _REMOVED, b"1")
         with closing(tree.unlink_below(self._folder)) as names:
             while True:
                 survey = yield from self._survey()
@@ -101,6 +105,8 @@ class _Removal:
         except OSError as error:
             if error.errno == errno.ENOTCONN:
                 raise
+            if error.errno == errno.EBUSY:
+                raise OSError(errno.EBUSY, "waiting for the rebalance to leave it") from error
             if error.errno != errno.EOPNOTSUPP:
                 log.warning("the bricks cannot count %s: %s", self.record.id, error)
             return None

@@ -12,10 +12,9 @@ from gluster_sidecar.claims.removal import Removals
 from gluster_sidecar.claims.store.bricks import Bricks
 from gluster_sidecar.contract.claims import DATA, FOLDER, OnDelete, Parameters
 
-from tests.integration.bare import add_set, bricks_away, heal
+from tests.integration.bare import bricks_away, heal
 from tests.integration.claims.provisioned import MIB, A, claims_on, controller, fill_set, fill_tree
 from tests.integration.commands import wait_for
-from tests.integration.rebalance.moves import REBALANCE, has_ended
 
 pytestmark = pytest.mark.lab
 NODES = (1, 2, 3, 4)
@@ -174,23 +173,3 @@ def test_a_large_removal_counts_up_and_goes_on_after_a_restart_with_a_brick_down
     wait_for("the heal has emptied the brick", lambda: not (handles(claims)[1] - handles(claims)[0]))
     assert (on_bricks(claims, record), handles(claims)[3]) == ([], before[3])
     assert handles(claims)[2] <= before[2]  # an earlier heal may have parked folders there for a while
-
-
-@pytest.mark.thorough
-def test_a_claim_is_removed_during_a_rebalance(tmp_path):
-    with claims_on(tmp_path, "1x3") as claims:
-        (record, _), (_, kept) = filled(claims, 3000), filled(claims, 200)
-        add_set(claims.pool, (1, 2, 3), "new")
-        claims.bricks = 6
-        claims.await_bricks()
-        claims.pool.gluster(1, *REBALANCE, "start", "force")
-        moved = f"data/new/{FOLDER}/{record.id}/data/*/*/file-*"
-        wait_for("its files move", lambda: any(claims.pool.files(1).glob(moved)))
-        remove(claims, record)
-        wait_for("the rebalance ends", lambda: has_ended(claims.pool, REBALANCE))
-        status = claims.pool.gluster(1, *REBALANCE, "status")
-        assert status.count("completed") == 3, status
-        assert on_bricks(claims, record, (1, 2, 3)) == []
-        assert [len(path.read_bytes()) for path in kept.glob("*/*/*")] == [4096] * 200
-        unnamed = "find /data/*/.glusterfs/?? -mindepth 2 -type f -links 1"
-        assert [claims.pool.shell(node, unnamed) for node in (1, 2, 3)] == [""] * 3

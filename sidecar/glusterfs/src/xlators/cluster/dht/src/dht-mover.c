@@ -7,12 +7,15 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Decides which files of a rebalance move in batches, and when it rests.
+/* Decides which files of a rebalance move in batches, when it rests, and which
+ * claims it leaves alone.
  *
  * A process has one crawler, which lists the folders and runs the batches. It
  * leaves all other files to the workers, which move them one by one. */
 
 #include <glusterfs/refill.h>
+#include <glusterfs/sharing.h>
+#include <glusterfs/turns.h>
 
 #include "dht-mover.h"
 
@@ -23,6 +26,11 @@
  * rest is once as long as the work. */
 #define DEMAND_PER_REST 25
 #define MOST_RESTS 6
+/* A pod that is held up sends few requests. So beside any active claim, a
+ * rebalance keeps a quarter of its speed, as a busy claim does (fuse-turns.c).
+ */
+#define LEAST_RESTS 3
+#define ASK_MS 1000
 #define LEAST_WORK_MS 50
 #define MOST_CRAWL_MS 1000
 /* A large file gets no longer rest, or terabytes would take weeks. */
@@ -30,33 +38,70 @@
 /* The workers with cluster.rebal-throttle at `normal`. More never rest. */
 #define NORMAL_WORKERS 2
 
+#define CLAIMS_PATH "/.gluster-claims/"
+/* removal.py in gluster_sidecar/claims sets it on a claim's folder. */
+#define REMOVED_KEY "user.claim.removed"
+
 static struct list_head waiting = {&waiting, &waiting};
 static int waiting_count;
 static uint64_t crawls_since;
+static fd_t *crawled_claim;
 
 /* -- rests */
 
-/* Returns the highest demand on a brick of this node's sets. */
 static uint32_t
-dht_demand(dht_conf_t *conf)
+dht_take_number(dict_t **reply, char *key)
+{
+    uint32_t number = 0;
+
+    if (!*reply)
+        return 0;
+    if (dict_get_uint32(*reply, key, &number))
+        number = 0;
+    dict_unref(*reply);
+    *reply = NULL;
+    return number;
+}
+
+static uint32_t
+dht_rests_for_brick(xlator_t *brick)
 {
     loc_t root = {.path = "/", .gfid = {[15] = 1}};
+    dict_t *reply = NULL;
+    uint32_t rests = 0;
+
+    syncop_getxattr(brick, &root, &reply, GF_MOVE, NULL, NULL);
+    rests = dht_take_number(&reply, GF_MOVE_DEMAND) / DEMAND_PER_REST;
+    syncop_ipc(brick, GF_IPC_NEWS, NULL, &reply);
+    if (dht_take_number(&reply, GF_ACTIVE))
+        rests = max(rests, LEAST_RESTS);
+    return min(rests, MOST_RESTS);
+}
+
+/* Returns how many times as long as its work a thread rests. All bricks count,
+ * because files move to any of them. A race only makes two threads ask. */
+static uint32_t
+dht_rests(xlator_t *this)
+{
+    static uint64_t asked_ms;
+    static uint32_t rests;
     xlator_list_t *copy = NULL;
-    uint32_t demand = 0;
     uint32_t most = 0;
 
-    for (int i = 0; i < conf->local_subvols_cnt; i++) {
-        for (copy = conf->local_subvols[i]->children; copy; copy = copy->next) {
-            dict_t *reply = NULL;
+    if (gf_moves_now_ms() - asked_ms < ASK_MS)
+        return rests;
+    asked_ms = gf_moves_now_ms();
+    for (xlator_list_t *set = this->children; set; set = set->next) {
+        for (copy = set->xlator->children; copy; copy = copy->next) {
+            uint32_t its = dht_rests_for_brick(copy->xlator);
 
-            syncop_getxattr(copy->xlator, &root, &reply, GF_MOVE, NULL, NULL);
-            if (reply && !dict_get_uint32(reply, GF_MOVE_DEMAND, &demand))
-                most = max(most, demand);
-            if (reply)
-                dict_unref(reply);
+            most = max(most, its);
         }
     }
-    return most;
+    if (!most != !rests)
+        gf_log(this->name, GF_LOG_INFO, "the rebalance %s",
+               most ? "gives way to pods" : "runs at full speed");
+    return rests = most;
 }
 
 static void
@@ -66,8 +111,7 @@ dht_rest(xlator_t *this, uint64_t worked_ms)
     uint32_t rests = 0;
 
     if (conf->defrag->recon_thread_count <= NORMAL_WORKERS)
-        rests = dht_demand(conf) / DEMAND_PER_REST;
-    rests = min(rests, MOST_RESTS);
+        rests = dht_rests(this);
     while (rests-- && conf->defrag->defrag_status == GF_DEFRAG_STATUS_STARTED)
         synctask_usleep(worked_ms * 1000);
 }
@@ -95,6 +139,45 @@ dht_worker_rests(xlator_t *this, uint64_t began_ms)
         return;
     dht_rest(this, min(worked_ms, MOST_FILE_MS));
     worked_ms = 0;
+}
+
+/* -- claims. The bricks remove a deleted one without locks, and a request that
+ * met that would succeed on some copies only. So the claim's folder stays open
+ * for as long as a folder or file in it is worked on, the bricks wait for that
+ * (posix-purge.c), and the rebalance leaves a claim that they wait for. */
+
+gf_boolean_t
+dht_claim_is_removed(xlator_t *this, fd_t *claim)
+{
+    dict_t *reply = NULL;
+    gf_boolean_t is_removed = _gf_false;
+
+    if (claim)
+        syncop_fgetxattr(this, claim, &reply, REMOVED_KEY, NULL, NULL);
+    if (reply) {
+        is_removed = dict_get_sizen(reply, REMOVED_KEY) != NULL;
+        dict_unref(reply);
+    }
+    return is_removed;
+}
+
+/* The crawler has opened a folder. Returns false if it must skip that. */
+gf_boolean_t
+dht_crawler_enters(xlator_t *this, loc_t *folder, fd_t *fd)
+{
+    if (!crawled_claim &&
+        !strncmp(folder->path, CLAIMS_PATH, SLEN(CLAIMS_PATH)))
+        crawled_claim = fd;
+    return !dht_claim_is_removed(this, crawled_claim);
+}
+
+void
+dht_crawler_leaves(xlator_t *this, fd_t *fd)
+{
+    if (fd == crawled_claim) {
+        dht_mover_flush(this);
+        crawled_claim = NULL;
+    }
 }
 
 /* -- batches */
@@ -196,14 +279,15 @@ dht_move_some(xlator_t *this)
         if (count == GF_MOVE_MOST_FILES || bytes >= GF_REFILL_BATCH_BYTES)
             break;
         if (dht_source_of(this, file) == from &&
-            dht_target_of(this, file) == to &&
+            dht_target_of(this, file) == to && file->claim == files[0]->claim &&
             !dht_is_among(file, files, count)) {
             files[count++] = file;
             bytes += file->df_entry->d_stat.ia_size;
         }
     }
     if (defrag->defrag_status == GF_DEFRAG_STATUS_STARTED && to && to != from &&
-        dht_set_takes_batches(to))
+        dht_set_takes_batches(to) &&
+        !dht_claim_is_removed(this, files[0]->claim))
         room = dht_check_room(this, files[0], to);
     if (room == 0)
         dht_move_batch(this, from, to, files, count, moved);
@@ -236,6 +320,8 @@ dht_mover_takes(xlator_t *this, dht_container_t *file)
     gf_dirent_t *entry = file->df_entry;
     xlator_t *from = dht_source_of(this, file);
 
+    file->claim = crawled_claim ? fd_ref(crawled_claim) : NULL;
+
     /* A worker's lookup settles marks, and creates the link files on which
      * lookup-optimize relies. */
     if (conf->lookup_optimize || IA_ISINVAL(entry->d_stat.ia_type) ||
@@ -258,7 +344,7 @@ dht_mover_takes(xlator_t *this, dht_container_t *file)
     return _gf_true;
 }
 
-/* Call it after the crawl, while the workers still run. */
+/* Call it while the workers still run. */
 void
 dht_mover_flush(xlator_t *this)
 {

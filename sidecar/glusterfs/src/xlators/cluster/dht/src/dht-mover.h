@@ -31,6 +31,15 @@ dht_mover_takes(xlator_t *this, dht_container_t *file);
 void
 dht_mover_flush(xlator_t *this);
 
+gf_boolean_t
+dht_claim_is_removed(xlator_t *this, fd_t *claim);
+
+gf_boolean_t
+dht_crawler_enters(xlator_t *this, loc_t *folder, fd_t *fd);
+
+void
+dht_crawler_leaves(xlator_t *this, fd_t *fd);
+
 void
 dht_crawler_rests(xlator_t *this);
 

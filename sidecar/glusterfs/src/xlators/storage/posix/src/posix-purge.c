@@ -201,9 +201,20 @@ posix_purge_folder(posix_purge_t *purge, int folder, int level)
     return error;
 }
 
+/* Whether a rebalance works in the claim: see dht-mover.c. */
+static gf_boolean_t
+posix_purge_meets_rebalance(inode_t *claim)
+{
+    fd_t *fd = fd_lookup(claim, GF_CLIENT_PID_DEFRAG);
+
+    if (fd)
+        fd_unref(fd);
+    return fd != NULL;
+}
+
 /* `key` is GF_BULK_COUNT or GF_BULK_REMOVE. */
 int
-posix_purge(xlator_t *this, const char *path, uuid_t gfid, const char *key,
+posix_purge(xlator_t *this, const char *path, loc_t *loc, const char *key,
             dict_t *xdata, dict_t *reply)
 {
     posix_purge_t purge = {.this = this,
@@ -215,12 +226,14 @@ posix_purge(xlator_t *this, const char *path, uuid_t gfid, const char *key,
     int folder = -1;
     int error = 0;
 
-    if (__is_root_gfid(gfid))
+    if (__is_root_gfid(loc->gfid))
         return EPERM;
+    if (!purge.removes && loc->inode && posix_purge_meets_rebalance(loc->inode))
+        return EBUSY;
     if (position && !purge.removes)
         purge.start = memcpy(start, position->data,
                              min(position->len, NAME_MAX));
-    if ((folder = posix_open_folder(path, gfid)) < 0)
+    if ((folder = posix_open_folder(path, loc->gfid)) < 0)
         return ESTALE;
     if ((error = posix_purge_folder(&purge, folder, 0)))
         return error;
