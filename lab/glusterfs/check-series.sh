@@ -2,7 +2,7 @@
 # Runs in the toolchain. Applies each patch of /out/steps to /src, and checks the C files on its line.
 set -eu
 cd /build
-/src/configure --quiet --disable-georeplication --disable-linux-io_uring --without-tcmalloc --disable-mempool \
+/src/configure --quiet --disable-georeplication --disable-linux-io_uring --without-tcmalloc \
     >said 2>&1 || { cat said; exit 1; }
 
 cat >check.mk <<'END'
