@@ -160,10 +160,10 @@ class Rig(Machines):
 
     # -- clients and PVCs
 
-    def add_clients(self, numbers):
+    def add_clients(self, numbers, options=()):
         def mount(number):
             directory = claims.FOLDER if number == CONTROLLER else claims.directory("any")
-            self.clients[number].mount(directory, [host(node) for node in self.sets[0]])
+            self.clients[number].mount(directory, [host(node) for node in self.sets[0]], options)
 
         for number in numbers:
             self.clients[number] = Client(self, number)

@@ -26,9 +26,9 @@ from gluster_sidecar.csi.holder import bind_mount, fuse_client, targets
 
 deaths, killed = [], set()
 
-def mount(directory, hosts):
+def mount(directory, hosts, chosen):
     global client, servers
-    options, servers = targets.client_options(Use("", "data", directory)), hosts
+    options, servers = targets.client_options(Use("", "data", directory, options=(*chosen,))), hosts
     client = fuse_client.Client("client", "data", options, Path("/run/clients"), Path("/var/log/glusterfs"))
     replace()
     atexit.register(lambda: (kill(), client.stop()))
@@ -93,9 +93,9 @@ class Client:
         with self._lock:
             return self._holder.begin(name, *arguments).end()
 
-    def mount(self, directory, servers):
+    def mount(self, directory, servers, options=()):
         """Starts the client that the driver would start for this folder of the volume."""
-        self._ask("mount", directory, servers)
+        self._ask("mount", directory, servers, options)
 
     def show(self, identity):
         """Mounts a PVC as for a pod, and returns that path on the machine."""

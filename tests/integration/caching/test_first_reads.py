@@ -1,4 +1,4 @@
-"""A quiet file's first read is one lookup, which a listed folder's files get ahead (fuse-leases.patch)."""
+"""A quiet file's first read is one lookup, which a folder's other files get ahead (fuse-leases.patch)."""
 
 import os
 import stat
@@ -109,35 +109,6 @@ def test_the_rest_of_a_folder_is_read_without_a_request(pool, cold):
         return not asked.keys() & {"OPEN", "READ"} and asked.get("LOOKUP", 0) < FEW
 
     assert_repeatable("no brick is asked", needs_none)
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize(("reads", "fetched"), [(0, 0), (BATCH - 1, 0), (BATCH, BATCH)])
-def test_no_more_is_fetched_than_the_reads_have_earned(pool, cold, reads, fetched):
-    def is_modest():
-        folder = cold.folder()
-
-        def work():
-            paths = cold.listed(folder)
-            cold.reader.each([("stat", path) for path in paths])
-            cold.read(paths[:reads])
-
-        return requests(pool, work).get("LOOKUP", 0) < reads + fetched + FEW
-
-    assert_repeatable("the other files are left alone", is_modest)
-
-
-@pytest.mark.thorough
-def test_a_program_that_only_stats_gets_few_grants(pool, cold):
-    """Each would cost the next writer a recall. A file without one is opened on the bricks."""
-
-    def gets_few():
-        paths = cold.unlisted()
-        cold.read(paths[:1])
-        cold.reader.each([("stat", path) for path in paths])
-        return requests(pool, lambda: cold.read(paths)).get("OPEN", 0) >= FILES - 1 - SPARE_GRANTS
-
-    assert_repeatable("most files have no grant", gets_few)
 
 
 def assert_changes_show(cold, start, paths):

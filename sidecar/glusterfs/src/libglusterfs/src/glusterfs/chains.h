@@ -85,6 +85,7 @@ gf_step_add(struct iovec *steps, size_t length)
 
 /* Events for protocol/client. */
 #define GF_EVENT_CHAIN_BEGIN 0x63686267
+#define GF_EVENT_LOOKUPS_BEGIN 0x63686c6b
 #define GF_EVENT_CHAIN_END 0x6368656e
 
 /* Until gf_chain_end(), this thread's requests to that brick become a chain.
@@ -95,6 +96,14 @@ gf_chain_begin(xlator_t *client)
 {
     return !strcmp(client->type, "protocol/client") &&
            xlator_notify(client, GF_EVENT_CHAIN_BEGIN, NULL) > 0;
+}
+
+/* The same for lookups. What they cause on their way down goes by itself. */
+static inline void
+gf_chain_begin_lookups(xlator_t *client)
+{
+    if (!strcmp(client->type, "protocol/client"))
+        xlator_notify(client, GF_EVENT_LOOKUPS_BEGIN, NULL);
 }
 
 static inline void

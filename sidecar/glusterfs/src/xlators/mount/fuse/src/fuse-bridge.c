@@ -1152,11 +1152,11 @@ fuse_entry_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
                    state->loc.path);
         }
 
-        if (linked_inode == inode) {
+        if (linked_inode == inode && !state->ahead.is_listed) {
             inode_ctx_set(linked_inode, this, &ctx_value);
         }
 
-        if (dict_get_sizen(xdata, GF_NAMESPACE_KEY)) {
+        if (xdata && dict_get_sizen(xdata, GF_NAMESPACE_KEY)) {
             inode_set_namespace_inode(linked_inode, linked_inode);
         }
 
@@ -1168,6 +1168,9 @@ fuse_entry_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
                             state->loc.name, buf);
             if (xdata && dict_get_sizen(xdata, GF_UNCHANGED))
                 fuse_lookup_granted(state, linked_inode);
+            if (finh->opcode == FUSE_LOOKUP &&
+                (state->ahead.is_listed || feo.entry_valid == LEASE_SECONDS))
+                fuse_note_found(state);
         }
 
         inode_unref(linked_inode);
@@ -1533,28 +1536,18 @@ fuse_set_key(fuse_state_t *state, char *key)
     return state->xdata ? dict_set_int8(state->xdata, key, 1) : -1;
 }
 
-void
-fuse_lookup_resume(fuse_state_t *state)
+static void
+fuse_lookup_wind(fuse_state_t *state)
 {
-    if (!state->loc.parent && !state->loc.inode) {
-        gf_log("fuse", GF_LOG_ERROR, "failed to resolve path %s",
-               state->loc.path);
-        fuse_fail_entry(state, state->resolve.op_errno);
+    call_frame_t *frame = NULL;
+
+    if (state->ahead.is_listed &&
+        (frame = get_call_frame_for_req(state, GF_FOP_LOOKUP))) {
+        frame->root->state = state;
+        fuse_lookup_cbk(frame, NULL, state->this, 0, 0, state->loc.inode,
+                        &state->attr, NULL, NULL);
         return;
     }
-
-    /* parent was resolved, entry could not, may be a missing gfid?
-     * Hence try to do a regular lookup
-     */
-    if ((state->resolve.op_ret == -1) && (state->resolve.op_errno == ENODATA)) {
-        state->resolve.op_ret = 0;
-    }
-
-    state->is_retry = fuse_is_retry(state);
-    if (state->is_retry || fuse_is_forced_lookup(state))
-        fuse_set_key(state, GF_CONTENT_VERSION);
-    else
-        fuse_lookup_ask_grant(state);
 
     fuse_forget_taken_file(state);
     if (state->loc.inode) {
@@ -1598,6 +1591,31 @@ fuse_lookup_resume(fuse_state_t *state)
 
     FUSE_FOP(state, fuse_lookup_cbk, GF_FOP_LOOKUP, lookup, &state->loc,
              state->xdata);
+}
+
+void
+fuse_lookup_resume(fuse_state_t *state)
+{
+    if (!state->loc.parent && !state->loc.inode) {
+        gf_log("fuse", GF_LOG_ERROR, "failed to resolve path %s",
+               state->loc.path);
+        fuse_fail_entry(state, state->resolve.op_errno);
+        return;
+    }
+
+    /* parent was resolved, entry could not, may be a missing gfid?
+     * Hence try to do a regular lookup
+     */
+    if ((state->resolve.op_ret == -1) && (state->resolve.op_errno == ENODATA)) {
+        state->resolve.op_ret = 0;
+    }
+
+    state->is_retry = fuse_is_retry(state);
+    if (state->is_retry || fuse_is_forced_lookup(state))
+        fuse_set_key(state, GF_CONTENT_VERSION);
+    else if (fuse_looks_ahead(state, fuse_lookup_wind))
+        return;
+    fuse_lookup_wind(state);
 }
 
 static void
@@ -4739,7 +4757,6 @@ fuse_readdirp_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
         fuse_xattrs_listed(state, linked_inode, &entry->d_stat);
         fuse_fill_entry(state, feo, linked_inode, state->fd->inode,
                         entry->d_name, &entry->d_stat);
-        fuse_note_listed(state, linked_inode);
         if (entry->inode != linked_inode || !entry->d_stat.ia_ctime)
             feo->attr_valid = feo->attr_valid_nsec = 0;
 

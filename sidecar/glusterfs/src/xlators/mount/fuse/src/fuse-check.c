@@ -59,6 +59,30 @@ fuse_check_is_reordered(fuse_state_t *state, uint64_t size)
     return is_reordered;
 }
 
+static void
+fuse_check_note(fuse_state_t *state, struct iatt *attr, dict_t *xdata)
+{
+    fuse_check_t *check = &state->check;
+    uint64_t looked_up = LOOKUP_NOT_NEEDED;
+    uint64_t version = 0;
+
+    inode_ctx_set(check->loc.inode, state->this, &looked_up);
+    check->attr = *attr;
+    check->attr.ia_blksize = state->this->ctx->page_size;
+    fuse_claim_checked(state);
+    check->no_good_copy = xdata && dict_get_sizen(xdata, GF_NO_GOOD_COPY);
+    check->foreign_appends = xdata && dict_get_sizen(xdata, GF_FOREIGN_APPENDS);
+    if (check->quiet && xdata && dict_get_sizen(xdata, GF_UNCHANGED))
+        check->is_granted = fuse_take_grant(state, fuse_kernel_inode(state));
+    if (xdata && (state->open.frame || check->quiet) &&
+        (check->contents = dict_get_sizen(xdata, GF_CONTENT_KEY)))
+        data_ref(check->contents);
+    if (!xdata || dict_get_uint64(xdata, GF_CONTENT_VERSION, &version))
+        check->version = 0;
+    else
+        check->version += version;
+}
+
 static int
 fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
                int32_t op_ret, int32_t op_errno, inode_t *inode,
@@ -66,8 +90,6 @@ fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
 {
     fuse_state_t *state = frame->root->state;
     fuse_check_t *check = &state->check;
-    uint64_t looked_up = LOOKUP_NOT_NEEDED;
-    uint64_t version = 0;
 
     if (op_ret >= 0 && gf_uuid_compare(attr->ia_gfid, check->loc.inode->gfid)) {
         op_ret = -1;
@@ -83,27 +105,10 @@ fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
     } else {
         if (op_ret < 0) {
             check->error = op_errno ?: EIO;
-        } else {
-            inode_ctx_set(check->loc.inode, this, &looked_up);
-            check->attr = *attr;
-            check->attr.ia_blksize = this->ctx->page_size;
-            fuse_claim_checked(state);
-            check->no_good_copy = xdata &&
-                                  dict_get_sizen(xdata, GF_NO_GOOD_COPY);
-            check->foreign_appends = xdata &&
-                                     dict_get_sizen(xdata, GF_FOREIGN_APPENDS);
-            if (check->quiet && xdata && dict_get_sizen(xdata, GF_UNCHANGED))
-                check->is_granted = fuse_take_grant(state,
-                                                    fuse_kernel_inode(state));
-            if (xdata && (state->open.frame || check->quiet) &&
-                (check->contents = dict_get_sizen(xdata, GF_CONTENT_KEY)))
-                data_ref(check->contents);
-        }
-        if (op_ret < 0 || !xdata ||
-            dict_get_uint64(xdata, GF_CONTENT_VERSION, &version))
             check->version = 0;
-        else
-            check->version += version;
+        } else {
+            fuse_check_note(state, attr, xdata);
+        }
         check->done(state);
     }
 
@@ -192,6 +197,32 @@ fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
         check->name_lost = is_cached;
     }
     fuse_check_wind(state);
+}
+
+/* Fills state->check from an earlier reply. Only its grant makes it current. */
+void
+fuse_check_replay(fuse_state_t *state, fuse_fetched_t *reply, uint32_t quiet)
+{
+    fuse_check_t *check = &state->check;
+
+    check->began = reply->began;
+    check->quiet = quiet;
+    check->loc.inode = inode_ref(state->loc.inode);
+    WITH_NODE(node, state->this, check->loc.inode)
+    {
+        check->version = fuse_version_base(node, check->loc.inode);
+        node->refresh_time = max(node->refresh_time, check->began);
+    }
+    fuse_check_note(state, &reply->attr, reply->xdata);
+}
+
+void
+fuse_check_forget(fuse_state_t *state)
+{
+    loc_wipe(&state->check.loc);
+    if (state->check.contents)
+        data_unref(state->check.contents);
+    state->check = (fuse_check_t){0};
 }
 
 /* Returns a state for a check that the kernel has not asked for, or NULL. It

@@ -101,7 +101,7 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         if (IA_ISDIR(inode->ia_type) && state->finh->opcode == FUSE_READDIRPLUS)
             fuse_drop_alias_later(state, node);
         fuse_node_set_name(node, parent, state->finh->nodeid, name);
-        if (state->finh->opcode != FUSE_READDIRPLUS)
+        if (state->finh->opcode != FUSE_READDIRPLUS && !state->ahead.is_listed)
             node->lookup_time = state->began;
         /* The same, if those news found no node with this name. */
         if (state->began < fuse_name_last_lost(parent, name))
@@ -130,6 +130,7 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
 void
 fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
 {
+    fuse_note_unnamed(old->parent);
     if (!old->inode)
         return;
 

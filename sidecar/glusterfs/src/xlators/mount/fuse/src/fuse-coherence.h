@@ -31,6 +31,16 @@ typedef struct {
     gf_boolean_t are_unknown; /* to a stock brick, as in an import */
 } fuse_news_t;
 
+/* Why a folder is listed ahead. */
+typedef enum { FUSE_FOR_LOOKUPS, FUSE_FOR_READS, FUSE_PURPOSES } fuse_purpose_t;
+
+/* The reply to a lookup that was sent ahead, with contents and a grant. */
+typedef struct {
+    uint64_t began;
+    struct iatt attr;
+    dict_t *xdata; /* with a reference; NULL if there is no reply */
+} fuse_fetched_t;
+
 /* Returns xdata with these keys, or NULL without memory. */
 static inline dict_t *
 fuse_keys(char *first, char *second)
@@ -191,6 +201,10 @@ uint64_t
 fuse_version_base(fuse_node_t *node, inode_t *inode);
 void
 fuse_check(fuse_state_t *state, fuse_resume_fn_t done);
+void
+fuse_check_replay(fuse_state_t *state, fuse_fetched_t *reply, uint32_t quiet);
+void
+fuse_check_forget(fuse_state_t *state);
 fuse_state_t *
 fuse_own_request(xlator_t *this, inode_t *inode);
 void
@@ -238,12 +252,35 @@ fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done);
 void
 fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done);
 
-/* fuse-first-reads.c */
+/* fuse-ahead.c */
 void
-fuse_note_listed(fuse_state_t *state, inode_t *inode);
+fuse_keep_ahead(inode_t *folder, gf_dirent_t *entry, uint64_t listed,
+                fuse_fetched_t *fetched);
+void
+fuse_expire_ahead(void);
+void
+fuse_note_unnamed(inode_t *folder);
+inode_t *
+fuse_find_ahead(inode_t *folder, const char *name, fuse_fetched_t *fetched);
+gf_boolean_t
+fuse_may_list_ahead(fuse_state_t *state, inode_t *folder,
+                    fuse_purpose_t purpose);
+call_frame_t *
+fuse_frame_ahead(fuse_state_t *state, glusterfs_fop_t op);
+int
+fuse_list_ahead(fuse_state_t *state, inode_t *folder, fuse_purpose_t purpose,
+                int most, gf_dirent_t *files);
+
+/* fuse-first-lookups.c */
+void
+fuse_note_found(fuse_state_t *state);
+gf_boolean_t
+fuse_looks_ahead(fuse_state_t *state, fuse_resume_fn_t done);
+
+/* fuse-first-reads.c */
 gf_boolean_t
 fuse_checks_first(fuse_state_t *state, uint32_t quiet, fuse_resume_fn_t open);
-void
+gf_boolean_t
 fuse_lookup_ask_grant(fuse_state_t *state);
 void
 fuse_lookup_granted(fuse_state_t *state, inode_t *inode);

@@ -10,10 +10,12 @@
 /* Makes the first read of a quiet, small file cost one lookup on each copy.
  *
  * That lookup brings the contents and a read grant, so the bricks get neither
- * an open nor a release. While a program reads the files of a listed folder,
- * the others are checked ahead, side by side, and go into the page cache. From
- * then on they are like any file that was read and closed. */
+ * an open nor a release. While a program reads the files of a folder, the
+ * others are fetched ahead, in one chain of such lookups. Those that the kernel
+ * knows go into the page cache, and are then like any file that was read and
+ * closed. The others wait in fuse-ahead.c. */
 
+#include <glusterfs/chains.h>
 #include <glusterfs/turns.h>
 
 #include "fuse-coherence.h"
@@ -24,148 +26,213 @@
  * So a claim's lookups get only this many after each first read. */
 #define SPARE_GRANTS 8
 
-/* A folder earns one file to fetch for each first read, and two if that one was
- * fetched ahead. Even if none is used, a read then takes fewer requests than an
- * open on the bricks would. It spends them once it has a batch. */
+/* A claim earns one file to fetch for each first read, and two if that one was
+ * fetched ahead. It spends them once it has a batch, and may overdraw. */
 #define BATCH 8
-#define MOST_UNDER_WAY 32
-#define FOLDERS 251
-#define LISTED 32768 /* more than have leases by default */
+#define FETCHED_AT_ONCE 32
+#define LISTING_COST 2
 
 typedef struct {
-    uint64_t folder; /* its node ID; 0 once the file is read or fetched */
-    uuid_t gfid;
-} fuse_listed_t;
+    gf_dirent_t *entry;
+    loc_t loc;
+    syncbarrier_t *barrier;
+    fuse_fetched_t reply;
+} fuse_fetch_t;
 
 static _Atomic int spare_grants[GF_SCOPES];
-
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static fuse_listed_t listed[LISTED]; /* a ring */
-static uint32_t next_listed;
-static int under_way;
-static struct {
-    uint64_t folder;
-    int files;
-} earned[FOLDERS];
+static _Atomic int earned[GF_SCOPES];
 
 /* -- fetching ahead */
 
-static fuse_listed_t *
-__fuse_find_listed(fuse_node_t *node)
+static gf_boolean_t
+fuse_is_untouched(fuse_node_t *node)
 {
-    fuse_listed_t *file = &listed[node->ahead.place];
-
-    return gf_uuid_compare(file->gfid, node->index.gfid) ? NULL : file;
+    return !node->has_pages && !node->opens && !node->was_changed &&
+           !node->wants_no_grant;
 }
 
-/* A listing has told the kernel of this file. */
-void
-fuse_note_listed(fuse_state_t *state, inode_t *inode)
+static gf_boolean_t
+fuse_is_worth_fetching(xlator_t *this, gf_dirent_t *entry)
 {
-    if (!fuse_may_store(state->this) || !IA_ISREG(inode->ia_type))
-        return;
+    inode_t *known = fuse_known_inode(entry->inode->gfid);
+    gf_boolean_t is_worth = entry->d_stat.ia_size &&
+                            entry->d_stat.ia_size <= MOST_BYTES;
 
-    WITH_NODE(node, state->this, inode)
-    {
-        if (!node->lease.name || node->has_pages || !node->i_size ||
-            node->i_size > MOST_BYTES)
-            continue;
-        pthread_mutex_lock(&mutex);
-        if (!__fuse_find_listed(node)) {
-            node->ahead.place = next_listed++ % LISTED;
-            gf_uuid_copy(listed[node->ahead.place].gfid, inode->gfid);
+    if (known) {
+        WITH_NODE(node, this, known)
+        {
+            is_worth = is_worth && fuse_is_untouched(node);
         }
-        listed[node->ahead.place].folder = node->parent;
-        pthread_mutex_unlock(&mutex);
+        inode_unref(known);
     }
+    return is_worth;
 }
 
-/* For the first read of the locked node. Fills in the files to fetch, those
- * after it in the listing first, and counts them. */
 static int
-fuse_choose_ahead(fuse_node_t *node, uuid_t gfids[MOST_UNDER_WAY])
+fuse_fetch_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+               int32_t op_ret, int32_t op_errno, inode_t *inode,
+               struct iatt *attr, dict_t *xdata, struct iatt *postparent)
 {
-    int *files = &earned[node->parent % FOLDERS].files;
-    uint64_t *folder = &earned[node->parent % FOLDERS].folder;
-    fuse_listed_t *file = NULL;
+    fuse_fetch_t *fetch = cookie;
+
+    if (op_ret >= 0 && !gf_uuid_compare(attr->ia_gfid, fetch->loc.gfid) &&
+        gf_now_ns() < fetch->reply.began + SLACK && xdata &&
+        dict_get_sizen(xdata, GF_UNCHANGED) &&
+        dict_get_sizen(xdata, GF_CONTENT_KEY)) {
+        fetch->reply.attr = *attr;
+        fetch->reply.xdata = dict_ref(xdata);
+    }
+    STACK_DESTROY(frame->root);
+    syncbarrier_wake(fetch->barrier);
+    return 0;
+}
+
+/* Returns whether a reply will come. */
+static gf_boolean_t
+fuse_fetch_wind(fuse_state_t *state, inode_t *folder, fuse_fetch_t *fetch)
+{
+    xlator_t *top = state->active_subvol;
+    dict_t *xdata = fuse_keys(GF_CONTENT_VERSION, NULL);
+    call_frame_t *frame = NULL;
+    loc_t *loc = &fetch->loc;
+
+    loc->inode = inode_ref(fetch->entry->inode);
+    loc->parent = inode_ref(folder);
+    gf_uuid_copy(loc->gfid, loc->inode->gfid);
+    gf_uuid_copy(loc->pargfid, folder->gfid);
+    fetch->reply.began = gf_now_ns();
+    if (xdata &&
+        !dict_set_uint32(xdata, GF_UNCHANGED, QUIET_TIME / MILLISECOND) &&
+        inode_path(folder, fetch->entry->d_name, (char **)&loc->path) > 0 &&
+        (frame = fuse_frame_ahead(state, GF_FOP_LOOKUP))) {
+        loc->name = strrchr(loc->path, '/') + 1;
+        STACK_WIND_COOKIE(frame, fuse_fetch_cbk, fetch, top, top->fops->lookup,
+                          loc, xdata);
+    }
+    if (xdata)
+        dict_unref(xdata);
+    return frame != NULL;
+}
+
+/* Sends each brick one chain, and waits. */
+static void
+fuse_fetch_all(fuse_state_t *state, inode_t *folder, fuse_fetch_t *fetches,
+               int count)
+{
+    xlator_t *first = state->active_subvol->graph->first;
+    syncbarrier_t barrier;
+    int pending = 0;
+
+    if (!count || syncbarrier_init(&barrier))
+        return;
+    for (xlator_t *each = first; each; each = each->next)
+        gf_chain_begin_lookups(each);
+    for (int i = 0; i < count; i++) {
+        fetches[i].barrier = &barrier;
+        pending += fuse_fetch_wind(state, folder, &fetches[i]);
+    }
+    for (xlator_t *each = first; each; each = each->next)
+        gf_chain_end(each);
+    if (pending)
+        syncbarrier_wait(&barrier, pending);
+    syncbarrier_destroy(&barrier);
+}
+
+/* Makes the reply the request's check, if nothing has happened to the file
+ * since, and its grant holds. */
+static gf_boolean_t
+fuse_check_by(fuse_state_t *state, fuse_fetched_t *reply, uint32_t quiet)
+{
+    gf_boolean_t fits = _gf_false;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        fits = fuse_is_untouched(node) && node->check_start < reply->began &&
+               node->attr_digest == fuse_digest(&reply->attr) &&
+               fuse_last_change(reply->attr.ia_gfid, node->lease.home) + SLACK <
+                   reply->began;
+    }
+    if (!fits)
+        return _gf_false;
+    fuse_check_replay(state, reply, quiet);
+    if (fuse_open_is_granted(state))
+        return _gf_true;
+    fuse_check_forget(state);
+    return _gf_false;
+}
+
+/* Returns whether the kernel knows the file, and needs the reply no more. */
+static gf_boolean_t
+fuse_store_fetched(xlator_t *this, fuse_fetch_t *fetch)
+{
+    inode_t *known = fuse_known_inode(fetch->loc.gfid);
+    gf_boolean_t is_stored = _gf_false;
+    fuse_state_t *own = NULL;
+    uint32_t quiet = 0;
+
+    if (known == fetch->loc.inode && (own = fuse_own_request(this, known))) {
+        is_stored = (quiet = fuse_open_needs_quiet(own)) &&
+                    fuse_check_by(own, &fetch->reply, quiet);
+        if (is_stored)
+            fuse_settle_ahead(own);
+        fuse_free_own_request(own);
+    }
+    if (known)
+        inode_unref(known);
+    return is_stored;
+}
+
+/* Within an open, so that a pause waits for it, too. It blocks. */
+static void
+fuse_fetch_folder(fuse_state_t *state)
+{
+    inode_t *folder = state->ahead.folder;
+    fuse_fetch_t fetches[FETCHED_AT_ONCE * 3 / 2];
+    uint64_t began = gf_now_ns();
+    gf_dirent_t *entry = NULL;
+    gf_dirent_t files;
     int count = 0;
-    int most = 0;
 
-    pthread_mutex_lock(&mutex);
-    if ((file = __fuse_find_listed(node)) && node->parent) {
-        file->folder = 0;
-        if (*folder != node->parent)
-            *files = 0;
-        *folder = node->parent;
-        *files = min(*files + 1 + node->ahead.is_unread, MOST_UNDER_WAY);
-        most = min(*files, MOST_UNDER_WAY - under_way);
+    INIT_LIST_HEAD(&files.list);
+    fuse_list_ahead(state, folder, FUSE_FOR_READS, FETCHED_AT_ONCE, &files);
+    list_for_each_entry(entry, &files.list, list)
+    {
+        if (count < sizeof(fetches) / sizeof(*fetches) &&
+            fuse_is_worth_fetching(state->this, entry))
+            fetches[count++] = (fuse_fetch_t){entry};
     }
-    if (most >= BATCH) {
-        for (int i = 1; i < LISTED && count < most; i++) {
-            file = &listed[(node->ahead.place + i) % LISTED];
-            if (file->folder == node->parent) {
-                file->folder = 0;
-                gf_uuid_copy(gfids[count++], file->gfid);
-            }
-        }
-        *files -= most;
-        under_way += count;
+    earned[fuse_scope(state)] -= LISTING_COST + count;
+    fuse_fetch_all(state, folder, fetches, count);
+
+    for (fuse_fetch_t *fetch = fetches; fetch < fetches + count; fetch++) {
+        if (fetch->reply.xdata && !fuse_store_fetched(state->this, fetch))
+            fuse_keep_ahead(folder, fetch->entry, began, &fetch->reply);
+        if (fetch->reply.xdata)
+            dict_unref(fetch->reply.xdata);
+        loc_wipe(&fetch->loc);
     }
-    pthread_mutex_unlock(&mutex);
-    return count;
-}
-
-static void
-fuse_end_fetch(fuse_state_t *fetch)
-{
-    pthread_mutex_lock(&mutex);
-    under_way--;
-    pthread_mutex_unlock(&mutex);
-    if (fetch)
-        fuse_free_own_request(fetch);
-}
-
-static void
-fuse_fetched(fuse_state_t *fetch)
-{
-    if (fetch->check.is_granted && fetch->check.contents)
-        fuse_settle_ahead(fetch);
-    fuse_end_fetch(fetch);
-}
-
-/* Only within an open, so that a pause waits for it, too. It takes no turn, so
- * a claim that must take turns gets none. */
-static void
-fuse_fetch_ahead(fuse_state_t *open, uuid_t gfid)
-{
-    inode_t *inode = fuse_known_inode(gfid);
-    fuse_state_t *fetch = NULL;
-
-    if (inode && !fuse_is_pausing() && !fuse_has_window(open))
-        fetch = fuse_own_request(open->this, inode);
-    if (fetch && (fetch->check.quiet = fuse_open_needs_quiet(fetch)))
-        fuse_check(fetch, fuse_fetched);
-    else
-        fuse_end_fetch(fetch);
-    inode_unref(inode);
+    gf_dirent_free(&files);
+    inode_unref(folder);
+    state->ahead.done(state);
 }
 
 /* -- grants that come with a lookup */
 
-/* Before the kernel's lookup is sent. */
-void
+/* Before the kernel's lookup is sent. Returns whether the claim is reading. */
+gf_boolean_t
 fuse_lookup_ask_grant(fuse_state_t *state)
 {
     fuse_news_t news;
 
     if (spare_grants[fuse_scope(state)] <= 0)
-        return;
+        return _gf_false;
     /* The news must reach into the time for which the bricks vouch. */
     news = fuse_news(fuse_home(state));
     if (news.from_all && state->began < news.heard + SLACK &&
         (state->xdata || (state->xdata = dict_new())) &&
         dict_set_uint32(state->xdata, GF_UNCHANGED, QUIET_TIME / MILLISECOND))
         gf_msg_debug(state->this->name, ENOMEM, "the open will ask");
+    return _gf_true;
 }
 
 /* Its answer has GF_UNCHANGED, and has got its lease. */
@@ -176,15 +243,51 @@ fuse_lookup_granted(fuse_state_t *state, inode_t *inode)
     fuse_take_grant(state, inode);
 }
 
-/* For an open with the result of fuse_open_needs_quiet(). Returns whether its
- * check goes first, and calls `open` later. */
+/* -- opens */
+
+/* Returns whether the check of this open was fetched ahead. */
+static gf_boolean_t
+fuse_take_fetched(fuse_state_t *state, inode_t *folder, const char *name,
+                  uint32_t quiet)
+{
+    fuse_fetched_t reply = {0};
+    inode_t *inode = fuse_find_ahead(folder, name, &reply);
+    gf_boolean_t is_taken = inode == state->loc.inode && reply.xdata &&
+                            fuse_check_by(state, &reply, quiet);
+
+    if (reply.xdata)
+        dict_unref(reply.xdata);
+    if (inode)
+        inode_unref(inode);
+    return is_taken;
+}
+
+/* Notes a first read. Returns whether the open must fetch its folder. */
+static gf_boolean_t
+fuse_earns_fetch(fuse_state_t *state, inode_t *folder, gf_boolean_t was_fetched)
+{
+    int scope = fuse_scope(state);
+
+    spare_grants[scope] = SPARE_GRANTS;
+    if (earned[scope] < FETCHED_AT_ONCE)
+        earned[scope] += 1 + was_fetched;
+    /* A check that is done must not grow old. */
+    return folder && !state->check.began && earned[scope] >= BATCH &&
+           fuse_may_store(state->this) && !fuse_has_window(state) &&
+           fuse_may_list_ahead(state, folder, FUSE_FOR_READS);
+}
+
+/* For an open with the result of fuse_open_needs_quiet(). Returns whether it
+ * calls `open` later. The open's check may be done by then, or even now. */
 gf_boolean_t
 fuse_checks_first(fuse_state_t *state, uint32_t quiet, fuse_resume_fn_t open)
 {
-    uuid_t ahead[MOST_UNDER_WAY];
+    char name[NAME_MAX + 1] = "";
+    gf_boolean_t was_fetched = _gf_false;
     gf_boolean_t is_first = _gf_false;
     gf_boolean_t fits = _gf_false;
-    int count = 0;
+    inode_t *folder = NULL;
+    uuid_t pargfid = {0};
 
     if (!quiet || state->check.began ||
         state->flags & (O_FMODE_EXEC | O_DIRECT))
@@ -194,16 +297,26 @@ fuse_checks_first(fuse_state_t *state, uint32_t quiet, fuse_resume_fn_t open)
     {
         fits = node->i_size <= MOST_BYTES && !node->opens &&
                !node->wants_no_grant;
-        is_first = fits && (!node->has_pages || node->ahead.is_unread);
-        if (is_first)
-            count = fuse_choose_ahead(node, ahead);
-        node->ahead.is_unread = _gf_false;
+        was_fetched = node->is_unread;
+        is_first = fits && (!node->has_pages || was_fetched);
+        node->is_unread = _gf_false;
+        if (is_first && node->name && !node->entry_loss_time) {
+            snprintf(name, sizeof(name), "%s", node->name);
+            gf_uuid_copy(pargfid, node->pargfid);
+        }
     }
-    for (int i = 0; i < count; i++)
-        fuse_fetch_ahead(state, ahead[i]);
-    if (is_first)
-        spare_grants[fuse_scope(state)] = SPARE_GRANTS;
-    if (!fits || fuse_open_skips_check(state))
+    if (*name && (folder = inode_find(state->itable, pargfid)))
+        was_fetched |= fuse_take_fetched(state, folder, name, quiet);
+    if (is_first && !state->ahead.done &&
+        fuse_earns_fetch(state, folder, was_fetched)) {
+        state->ahead.folder = folder;
+        state->ahead.done = open;
+        fuse_in_thread(state, fuse_fetch_folder);
+        return _gf_true;
+    }
+    if (folder)
+        inode_unref(folder);
+    if (!fits || state->check.began || fuse_open_skips_check(state))
         return _gf_false;
 
     state->check.quiet = quiet;

@@ -106,13 +106,15 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
 gf_boolean_t
 fuse_take_grant(fuse_state_t *state, inode_t *inode)
 {
+    /* A check that was fetched ahead is older than its request. */
+    uint64_t asked = min(state->began, state->check.began ?: state->began);
     gf_boolean_t is_taken = _gf_false;
 
     WITH_NODE(node, state->this, inode)
     {
         is_taken = gf_now_ns() < state->began + SLACK && fuse_lease_holds(node);
         if (is_taken)
-            node->lease.read_grant_end = state->began - SLACK +
+            node->lease.read_grant_end = asked - SLACK +
                                          GF_GRANT_MS * MILLISECOND;
     }
     return is_taken;
@@ -247,6 +249,7 @@ fuse_lease_thread(void *this)
         }
         fuse_serve_queues();
         fuse_share_inode_limit(this);
+        fuse_expire_ahead();
     }
     return NULL;
 }

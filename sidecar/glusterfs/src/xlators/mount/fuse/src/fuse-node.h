@@ -151,10 +151,7 @@ typedef struct fuse_node {
     gf_boolean_t wants_no_grant; /* this machine has begun to remove a name */
 
     /* -- fuse-first-reads.c and fuse-settle.c */
-    struct {
-        uint32_t place;         /* among the listed files, if it is there */
-        gf_boolean_t is_unread; /* its pages were fetched ahead */
-    } ahead;
+    gf_boolean_t is_unread; /* its pages were fetched ahead */
 
     /* -- fuse-xattr-lists.c */
     uint64_t no_xattrs_time; /* when a listing found none */

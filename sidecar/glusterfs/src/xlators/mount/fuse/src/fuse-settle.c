@@ -165,7 +165,7 @@ fuse_settle_ahead(fuse_state_t *state)
             continue;
         fuse_store(state->this, state->finh->nodeid, state->check.contents);
         fuse_pages_dropped(node, state->check.began, state->check.version);
-        node->has_pages = node->was_read = node->ahead.is_unread = _gf_true;
+        node->has_pages = node->was_read = node->is_unread = _gf_true;
     }
 }
 

@@ -20,6 +20,7 @@ typedef struct client_chain {
     uint64_t connection; /* on which its descriptors have their numbers */
     struct iovec steps;
     gf_boolean_t writes;
+    gf_boolean_t takes_only_lookups;
     int count;
     struct {
         call_frame_t *frame;
@@ -139,7 +140,8 @@ client_chain_add(client_chain_t *chain, client_request_t *request)
 
 /* -- collecting */
 
-/* Returns the place of this thread's chain for that brick. It may hold NULL. */
+/* Returns the place of this thread's latest chain for that brick, which may
+ * hold NULL. */
 static client_chain_t **
 client_collected(xlator_t *this)
 {
@@ -151,7 +153,7 @@ client_collected(xlator_t *this)
 }
 
 gf_boolean_t
-client_chain_begin(xlator_t *this)
+client_chain_begin(xlator_t *this, gf_boolean_t takes_only_lookups)
 {
     clnt_conf_t *conf = this->private;
     client_chain_t *chain = NULL;
@@ -161,7 +163,9 @@ client_chain_begin(xlator_t *this)
         return _gf_false;
     chain->this = this;
     chain->connection = conf->setvol_count;
-    *client_collected(this) = chain;
+    chain->takes_only_lookups = takes_only_lookups;
+    chain->next = collected;
+    collected = chain;
     return _gf_true;
 }
 
@@ -171,6 +175,9 @@ client_chain_takes(xlator_t *this, client_request_t *request)
 {
     client_chain_t *chain = *client_collected(this);
 
+    if (chain && chain->takes_only_lookups &&
+        request->procedure != GFS3_OP_LOOKUP)
+        return _gf_false;
     if (chain && !client_chain_add(chain, request))
         request->cbk(&(struct rpc_req){.rpc_status = -1}, NULL, 0,
                      request->frame);

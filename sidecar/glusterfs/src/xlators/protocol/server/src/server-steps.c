@@ -40,6 +40,7 @@ server_may_chain(uint32_t procedure)
         case GFS3_OP_FSYNC:
         case GFS3_OP_FXATTROP:
         case GFS3_OP_INODELK:
+        case GFS3_OP_LOOKUP:
         case GFS3_OP_RELEASE:
         case GFS3_OP_WRITE:
             return _gf_true;
