@@ -14,7 +14,8 @@ from chaos.storage import Copy, Storage, holds
 from lab.cluster import Lab
 from lab.control_plane import API_SERVER, DNS
 from lab.errors import LabError
-from lab.faults import Program, shut_down
+from lab.faults import Program
+from lab.file_systems import shut_down
 from lab.waiting import wait_for
 
 Deed = Callable[[Storage, Sequence[Copy], int], AbstractContextManager[None]]

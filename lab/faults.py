@@ -2,26 +2,19 @@
 
 from __future__ import annotations
 
-import fcntl
 import os
 import signal
-import struct
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
 
 from lab.control_plane import API_SERVER
 from lab.down import loop_of, loops
 from lab.errors import LabError
+from lab.file_systems import shut_down
 from lab.node import Node
 from lab.paths import Paths
 from lab.process import Registry, send, state
 from lab.waiting import wait_for
-
-SHUTDOWN: Final = 0x8004587D
-"""FS_IOC_SHUTDOWN, which xfstests uses to simulate a power cut. ext4 and xfs support it."""
-NO_LOG_FLUSH: Final = 2
-"""Discards everything that is only in memory, including the journal's next transaction."""
 
 
 def power_off(node: Node, *, soft: bool = False) -> None:
@@ -44,15 +37,6 @@ def lose_unsynced(node: Node) -> list[str]:
     for root in points.values():
         shut_down(root)
     return list(points)
-
-
-def shut_down(root: str) -> None:
-    """Makes the file system at `root` fail all I/O until it is mounted again. Unsynced writes are lost."""
-    place = os.open(root, os.O_RDONLY)
-    try:
-        fcntl.ioctl(place, SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
-    finally:
-        os.close(place)
 
 
 def disk_roots(node: Node) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -17,6 +18,8 @@ from lab.node import Node
 from lab.paths import Paths
 from lab.process import Process, look
 from lab.run import run
+from lab.standins.pd_csi import filesystem, mounts
+from lab.standins.pd_csi.loops import pull
 from lab.waiting import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -69,3 +72,27 @@ def test_a_power_cut_loses_unsynced_writes(tmp_path: Path, kind: str) -> None:
     with machine(paths, disk, tmp_path / "point") as (_, root):
         assert {path.name for path in root.iterdir()} - {"lost+found"} == {"kept"}
         assert (root / "kept").read_text() == "synced"
+
+
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_a_disk_that_is_pulled_from_a_running_machine_mounts_elsewhere(tmp_path: Path, kind: str) -> None:
+    paths, point = Paths.of(tmp_path / "state"), tmp_path / "point"
+    disk = paths.disks / "project/zone/one.img"
+    disk.parent.mkdir(parents=True)
+    run(["truncate", "--size=400M", str(disk)])
+    filesystem.ensure(disk, kind, read_only=False)
+    with machine(paths, disk, point) as (node, root):
+        (root / "kept").write_text("synced")
+        run(["sync", "--file-system", str(root)])
+        faults.lose_unsynced(node)  # as a pull does through the first of several mounts
+        pull(disk)
+        filesystem.mount(disk, str(point), kind, [])
+        try:
+            assert (point / "kept").read_text() == "synced"
+            if kind == "xfs":  # resize2fs needs a capability that a host may lack
+                for megabytes in (400, 800):
+                    run(["truncate", f"--size={megabytes}M", str(disk)])
+                    filesystem.grow(mounts.at(str(point)))
+                assert shutil.disk_usage(point).total > 600 << 20
+        finally:
+            mounts.unmount(str(point))

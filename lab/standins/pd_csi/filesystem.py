@@ -1,10 +1,7 @@
-"""Detects, creates, mounts, grows and shuts down the file systems on disks."""
+"""Detects, creates, mounts and grows the file systems on disks."""
 
 from __future__ import annotations
 
-import fcntl
-import os
-import struct
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
@@ -19,9 +16,6 @@ MAKE: Final = {"ext4": ("mkfs.ext4", "-q", "-F", "-m0"), "xfs": ("mkfs.xfs", "-q
 """The mkfs commands, with the options that Kubernetes uses."""
 _PROBE: Final = ("blkid", "-p", "-s", "TYPE", "-s", "PTTYPE", "-o", "export")
 _NOTHING_FOUND: Final = 2
-_SHUTDOWN: Final = 0x8004587D
-"""FS_IOC_SHUTDOWN, the same for ext4 and xfs."""
-_WITHOUT_LOG: Final = 2
 
 
 def found_on(device: Path) -> str:
@@ -52,7 +46,9 @@ def ensure(image: Path, kind: str, read_only: bool) -> None:
 
 def mount(image: Path, target: str, kind: str, flags: Sequence[str]) -> None:
     """Mounts the image through a loop device, which the kernel frees whenever its last mount goes away."""
-    run(["mount", "-t", kind, "-o", ",".join(["loop", *flags]), str(image), target])
+    # As with Google's driver. The machines share a kernel, and one may still hold a disk that was pulled.
+    own = ["loop", "nouuid"] if kind == "xfs" else ["loop"]
+    run(["mount", "-t", kind, "-o", ",".join([*own, *flags]), str(image), target])
 
 
 def grow(mounted: Mount) -> None:
@@ -67,12 +63,3 @@ def grow(mounted: Mount) -> None:
 def size_of(device: str) -> int:
     """Returns the device's size in bytes."""
     return int(run(["blockdev", "--getsize64", device]))
-
-
-def cut_off(folder: str) -> None:
-    """Shuts down the file system at `folder`: it returns EIO and stops writing, as if its disk was pulled."""
-    handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        fcntl.ioctl(handle, _SHUTDOWN, struct.pack("I", _WITHOUT_LOG))
-    finally:
-        os.close(handle)

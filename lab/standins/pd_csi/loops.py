@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Final
 
 from lab.errors import LabError
+from lab.file_systems import shut_down
 from lab.run import run
-from lab.standins.pd_csi import filesystem
 from lab.standins.pd_csi.errors import aborted
 from lab.standins.pd_csi.mounts import mounts
 from lab.waiting import wait_for
@@ -52,7 +52,7 @@ def pull(image: Path) -> None:
     if not users:
         return wait_until_free(image)
     for place in users:
-        filesystem.cut_off(place)
+        shut_down(place)
     for device in over(image):
         run(["blockdev", "--flushbufs", device])
     new = image.with_name(f".{image.name}.pulled")
