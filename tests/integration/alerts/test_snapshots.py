@@ -4,6 +4,7 @@ import os
 from datetime import timedelta
 
 import pytest
+from gluster_sidecar.contract import SNAPSHOTS_ANNOTATION
 
 from tests.engine.provisioning import awaited, provisioning_on
 from tests.integration.alerts.prometheus import READ, Prometheus
@@ -30,8 +31,13 @@ class OfController(Prometheus):
 def test_a_schedule_without_room_and_without_a_controller(plane, tmp_path):
     with provisioning_on(plane, tmp_path) as storage:
         prometheus, no_sidecar = OfController(storage), ["GlusterMetricsMissing"]
-        files = storage.claim("default", "files", "hourly=9")
+        files = storage.claim("default", "files")
+        (files / "old").write_bytes(os.urandom(3 << 20))
+        plane.kubectl(
+            "annotate", "--overwrite", "-n", "default", "pvc/files", f"{SNAPSHOTS_ANNOTATION}=hourly=9"
+        )
         wait_for("there is a snapshot", lambda: storage.ready("default"))
+        (files / "old").unlink()
         storage.pass_time(timedelta(hours=1))
         _, newest = awaited("there are two", lambda: len(names := storage.ready("default")) == 2 and names)
         disk = os.statvfs(files)

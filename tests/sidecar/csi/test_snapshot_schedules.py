@@ -2,6 +2,7 @@
 
 import copy
 import itertools
+from collections import Counter
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from unittest.mock import Mock, patch
@@ -11,7 +12,7 @@ from gluster_sidecar.claims.provisioner import GOES_ON
 from gluster_sidecar.claims.store.bricks import Room
 from gluster_sidecar.claims.store.records import Record
 from gluster_sidecar.common.kube.informer import Informer
-from gluster_sidecar.contract import claims
+from gluster_sidecar.contract import SCHEDULED_FOR_ANNOTATION, claims
 from gluster_sidecar.contract.metrics import METRICS, Reporter
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.snapshot_schedule import SnapshotSchedule
@@ -34,6 +35,7 @@ class Cluster:
         self.now, self.items, self.claims, self.records, self.needed = MONDAY, {}, {}, {}, set()
         self.events, self.created, self.retained, self.used = [], [], set(), {}
         self.free, self.error, self.has_crds, self.leads, self.refused = 50, "", True, True, "nowhere"
+        self.sizes = {}
         self._versions = map(str, itertools.count())
         self.elect()
 
@@ -68,7 +70,20 @@ class Cluster:
     def round(self):
         headroom = Headroom((Room(100, self.free),), used=self.used)
         volumes = {*self.claims, *self.retained}
-        self.scheduler.round(Observation(self.claims, volumes, self.needed, self.records, headroom, self.now))
+        records = self.records | self._stored()
+        self.scheduler.round(Observation(self.claims, volumes, self.needed, records, headroom, self.now))
+
+    def _stored(self):
+        """`sizes` has what a snapshot of a volume holds, and how much of that all of them share."""
+        records = {}
+        for name, item in self.items.items():
+            volume = item["metadata"]["annotations"][SCHEDULED_FOR_ANNOTATION]
+            copied, shared = self.sizes.get(volume, (5, 0))
+            shares = tuple((one.id, shared) for one in records.values() if one.origin == volume)
+            fields = {"title": f"{item['metadata']['namespace']}/{name}", "id": name, "origin": volume}
+            record = Record(name, 1, MONDAY, is_snapshot=True, state=claims.State.READY, **fields)
+            records[name] = replace(record, copied=copied, shares=shares)
+        return records
 
     def run(self, duration, step=20 * MINUTE):
         end = self.now + duration
@@ -310,6 +325,22 @@ def test_a_schedule_pauses_then_gives_up_its_oldest_and_at_last_its_newest(clust
     cluster.free = 4
     cluster.run(HOUR)
     assert (cluster.hours(), cluster.reasons()[1:]) == ([], 3 * [Reason.REMOVED])
+
+
+def test_snapshots_that_would_free_next_to_nothing_stay(cluster):
+    def left():
+        return Counter(name.split("-")[1] for name in cluster.items)
+
+    cluster.sizes = {"busy": (5, 0), "archive": (20, 20), "tiny": (0.1, 0)}
+    for name in cluster.sizes:
+        cluster.claim("hourly=9", name, name)
+    cluster.run(3 * HOUR)
+    cluster.free = 9
+    cluster.run(HOUR, MINUTE)
+    assert left() == {"busy": 1, "archive": 3, "tiny": 3}
+    cluster.free = 4
+    cluster.run(HOUR, MINUTE)
+    assert left() == {"tiny": 3}
 
 
 def test_a_new_leader_awaits_its_first_measurement_and_an_old_one_still_pauses(cluster):

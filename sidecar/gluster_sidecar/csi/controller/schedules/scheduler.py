@@ -19,7 +19,8 @@ from gluster_sidecar.contract.snapshot_schedule import SnapshotSchedule
 from gluster_sidecar.csi.controller.wishes import Wishes
 from gluster_sidecar.errors import ApiError, Conflict
 
-from .room import GIVE_WAY, LAST_RESORT, PAUSE, Headroom
+from .giving_way import next_to_go
+from .room import PAUSE, Headroom
 from .snapshots import ScheduledSnapshots, Snapshot, name_for
 from .troubles import Reason, Troubles
 
@@ -225,18 +226,8 @@ class Scheduler:
         must_wait = is_freeing or seen.is_stale or seen.now < (self._gives_way_at or seen.now)
         if not headroom or headroom.is_freeing or must_wait:
             return
-        free = {series.volume: headroom.free_share(series.volume) for series in running}
-
-        def oldest(snapshots: Sequence[Snapshot]) -> list[Snapshot]:
-            return [snapshot for snapshot in snapshots if snapshot.title not in seen.needed][:1]
-
-        older = [
-            one for series in running if free[series.volume] < GIVE_WAY for one in oldest(series.ready[:-1])
-        ]
-        last = [
-            one for series in running if free[series.volume] < LAST_RESORT for one in oldest(series.ready)
-        ]
-        for snapshot in sorted(older or last, key=lambda snapshot: snapshot.taken):
+        ready = {series.volume: series.ready for series in running}
+        for snapshot in next_to_go(ready, seen.needed, seen.records.values(), headroom):
             if self._delete(seen, snapshot, why := "the storage is nearly full"):
                 self._gives_way_at, claim = seen.now + REST, seen.claims[snapshot.volume]
                 self.troubles.announce(
