@@ -13,9 +13,9 @@ import tempfile
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.contract import EXPIRES_ANNOTATION, SCHEDULED_LABEL, SNAPSHOTS_ANNOTATION
+from gluster_sidecar.contract import CONTROLLER, EXPIRES_ANNOTATION, SCHEDULED_LABEL, SNAPSHOTS_ANNOTATION
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
-from gluster_sidecar.contract.file_versions import PREFIX, Question
+from gluster_sidecar.contract.file_versions import POD_CONDITION, PREFIX, Question
 from gluster_sidecar.errors import ApiError
 
 from gluster_stack.resources.csi_controller import ONLY_SCHEDULED
@@ -170,6 +170,21 @@ def test_a_token_reaches_nothing_of_another_namespace(storage, teams):
         ).answer
 
     assert "have no `..`" in awaited("the controller answers", answer).refusal
+
+
+def test_the_image_of_a_restore_comes_from_where_a_team_cannot_write(storage, teams):
+    shop, _ = teams
+    kubectl, resizing = storage.plane.kubectl, {"type": "Resizing", "status": "False"}
+    change = json.dumps({"status": {"conditions": [resizing]}})
+    kubectl("patch", "-n", "shop", "pvc/files", "--subresource=status", "--type=merge", "-p", change)
+    shop.file("versions", "files", "reports")
+    conditions = {one["type"]: one for one in storage.items("shop", "pvc")["files"]["status"]["conditions"]}
+    assert conditions.keys() == {"Resizing", POD_CONDITION}
+    (container,) = json.loads(conditions[POD_CONDITION]["message"])["containers"]
+    assert container["image"] == storage.items(STORAGE, "pods")[CONTROLLER]["spec"]["containers"][0]["image"]
+    rights = kubectl(f"--kubeconfig={shop.login}", "auth", "can-i", "--list", "-n", "shop")
+    assert "persistentvolumeclaims " in rights
+    assert "persistentvolumeclaims/status" not in rights
 
 
 def test_the_controller_may_create_and_delete_only_scheduled_snapshots(storage, teams):

@@ -172,6 +172,10 @@ class Client:
         finally:
             os.kill(pid, signal.SIGCONT)
 
+    def run(self, *command):
+        """Runs a program as root on its machine."""
+        return run(*self._enter, *command)
+
     def forget(self):
         """Makes the kernel drop the unused names of this mount, and of no other."""
         run(*self._enter, "mount", "--internal-only", "--options-mode=ignore", "-o", "remount", PLACE)

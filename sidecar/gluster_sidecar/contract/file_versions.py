@@ -1,7 +1,8 @@
 """How a team asks the controller what its snapshots have at a path. Pure.
 
 The question is an annotation of the team's PVC, and the controller replaces it with the answer. So Kubernetes
-decides who may ask, and the team needs no right in the storage's namespace.
+decides who may ask, and the team needs no right in the storage's namespace. Whoever may ask can also write an
+answer, so the image of a restore is in the PVC's status, which no role for teams can write.
 """
 
 from __future__ import annotations
@@ -20,6 +21,9 @@ from .refusal import invalid
 
 PREFIX: Final = f"versions.{DOMAIN}/"
 """A random name follows it in the annotation's key, so that several can ask at once."""
+POD_CONDITION: Final = f"{DOMAIN}/RestorePod"
+"""The type of a PVC's condition. Its message has, as JSON, the part of a pod's spec that names the image and
+the Kubernetes nodes that can mount."""
 MOST_VERSIONS: Final = 200
 """All annotations of an object hold 256 KiB."""
 LONGEST_PATH: Final = 4096
@@ -54,8 +58,6 @@ class Answer:
     storage_namespace: str = ""
     storage_class: str = ""
     """For a PVC that shows one of the snapshots."""
-    pod: str = ""
-    """As JSON, the part of a pod's spec that has the image and the Kubernetes nodes that can mount."""
 
 
 @dataclass(frozen=True, slots=True)

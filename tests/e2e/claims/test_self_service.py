@@ -58,6 +58,25 @@ def test_a_namespaces_admin_sees_its_own_pvcs_and_no_others(team, other_team, tm
     stack.up()
 
 
+@pytest.mark.parametrize(("level", "user"), [("baseline", 0), ("restricted", 1000)])
+def test_a_team_gets_a_file_back_from_a_scheduled_snapshot(team, tmp_path, level, user):
+    team.apply(claim("files"))
+    team.run("app", "files")
+    team.shell("app", "mkdir /files/reports; echo first > /files/reports/march; sync /files/reports/march")
+    team.kubectl("label", "namespace", team.namespace, f"pod-security.kubernetes.io/enforce={level}")
+    account = f"--serviceaccount={team.namespace}:default"
+    team.kubectl("create", "rolebinding", "snapshots", "--clusterrole=gluster-gluster-team", account)
+    token = login(team, tmp_path)
+    team.kubectl(token, "annotate", "pvc", "files", "gluster-stack.dev/snapshots=daily=2")
+    wait_for("one is ready", lambda: "true" in team.field("volumesnapshots", "..readyToUse"), 300)
+    team.shell("app", "rm -r /files/reports")
+    path = ("files", "reports/march", token, "-n", team.namespace)
+    assert "auto-files-" in team.stack.checked("file", "versions", *path)
+    assert f"as user {user}" in team.stack.checked("file", "restore", *path)
+    assert team.shell("app", "cd /files/reports; cat march; stat -c %u march").split() == ["first", "1000"]
+    team.kubectl("annotate", "pvc", "files", "gluster-stack.dev/snapshots-")
+
+
 def test_a_viewer_gets_all_that_an_administrator_does(team, tmp_path):
     stack, page = team.stack, (ROOT / "docs/how-to/teams.md").read_text()
     for command in re.findall("kubectl (create .* storage-viewers .*)", page):

@@ -163,9 +163,10 @@ class Api:
     def get(self, path: str, query: Mapping[str, str] | None = None) -> Object:
         return self.attempt(lambda: self.request("GET", path, query=query))
 
-    def merge(self, path: str, change: object) -> Object:
-        """A JSON merge patch under our field manager."""
-        content, query = "application/merge-patch+json", {"fieldManager": FIELD_MANAGER}
+    def merge(self, path: str, change: object, *, is_strategic: bool = False) -> Object:
+        """A JSON merge patch under our field manager. A strategic one also merges lists, by their keys."""
+        content = f"application/{'strategic-' * is_strategic}merge-patch+json"
+        query = {"fieldManager": FIELD_MANAGER}
         return self.attempt(lambda: self.request("PATCH", path, change, content=content, query=query))
 
     def create(self, path: str, body: object) -> Object:

@@ -17,7 +17,14 @@ from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.records import Record
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.contract.claims import CONTAINER, DATA, State
-from gluster_sidecar.contract.file_versions import MOST_VERSIONS, Answer, Question, Version, names_in
+from gluster_sidecar.contract.file_versions import (
+    MOST_VERSIONS,
+    POD_CONDITION,
+    Answer,
+    Question,
+    Version,
+    names_in,
+)
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.errors import ApiError
 
@@ -48,7 +55,7 @@ class VersionLookup:
                 question = Question.parse(text)
                 if question and not question.answer:
                     answer = self._answer(question, claim, volume, contents)
-                    self._write(claim, key, Question(answer=answer).text())
+                    self._write(claim, key, Question(answer=answer).text(), self._pod())
                     break
                 if not (question and question.answer and abs(self.clock() - question.answer.at) < KEPT):
                     self._write(claim, key, None)
@@ -81,7 +88,6 @@ class VersionLookup:
             searched=len(snapshots),
             storage_namespace=self.namespace,
             storage_class=claim.storage_class if has_options else self.storage_class,
-            pod=self._pod(),
         )
 
     def _snapshots(
@@ -121,12 +127,13 @@ class VersionLookup:
             return json.dumps({**shared, "affinity": affinity, "containers": [container]})
         raise ApiError(f"pod {self.pod} is gone")
 
-    def _write(self, claim: Wishes, key: str, text: str | None) -> None:
-        change = {"metadata": {"uid": claim.uid, "annotations": {key: text}}}
+    def _write(self, claim: Wishes, key: str, text: str | None, pod: str = "") -> None:
+        path = f"/api/v1/namespaces/{claim.namespace}/persistentvolumeclaims/{claim.name}"
         try:
-            self.api.merge(
-                f"/api/v1/namespaces/{claim.namespace}/persistentvolumeclaims/{claim.name}", change
-            )
+            if pod:
+                condition = {"type": POD_CONDITION, "status": "True", "message": pod}
+                self.api.merge(f"{path}/status", {"status": {"conditions": [condition]}}, is_strategic=True)
+            self.api.merge(path, {"metadata": {"uid": claim.uid, "annotations": {key: text}}})
         except ApiError as error:
             if not error.status:
                 raise

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import secrets
 import time
 from contextlib import suppress
@@ -10,7 +11,7 @@ from typing import Final
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DOMAIN, USAGE_ANNOTATION
-from gluster_sidecar.contract.file_versions import PREFIX, Answer, Question
+from gluster_sidecar.contract.file_versions import POD_CONDITION, PREFIX, Answer, Question
 from gluster_sidecar.operations.jobs.runner import PAUSE_SECONDS
 from gluster_sidecar.operations.lookup import claims_path, find
 
@@ -42,6 +43,14 @@ def ask(source: Source, claim: Object, question: Question) -> Answer:
     if answer.refusal:
         raise Unavailable(answer.refusal)
     return answer
+
+
+def offered_pod(source: Source, name: str) -> Object:
+    """Returns the image and the Kubernetes nodes for a restore. The controller names them when it answers."""
+    for condition in bound_claim(source, name)["status"].get("conditions", ()):
+        if condition["type"] == POD_CONDITION:
+            return dict(json.loads(condition["message"]))
+    raise Unavailable(f"the answer on PVC {name} is not from the storage's controller: repeat the command")
 
 
 def _awaited(source: Source, name: str, key: str) -> Answer:

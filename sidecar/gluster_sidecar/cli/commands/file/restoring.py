@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import json
 from dataclasses import dataclass, replace
 from http import HTTPStatus
 from typing import Final
@@ -24,6 +23,8 @@ from gluster_sidecar.operations.jobs.runner import START_SECONDS, TidyJobRunner
 from gluster_sidecar.operations.jobs.writers import MOST_NAMED, written_claims
 from gluster_sidecar.operations.orders import Terms, argument
 
+from .asking import offered_pod
+
 CONTAINER: Final = "restore"
 KEPT_SECONDS: Final = 600
 """If the command is cut off, the ended Job keeps the PVC and the snapshot from being deleted for so long."""
@@ -35,13 +36,13 @@ ROOTS_CAPABILITIES: Final = ("CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD
 class RestorePod:
     claim: str
     answer: Answer
+    offered: Object
     node_name: str
     taints: tuple[str, ...]
     user: int = 0
     group: int = 0
 
     def template(self) -> Template:
-        given = json.loads(self.answer.pod)
         volumes: dict[str, Object] = {
             SNAPSHOT_FOLDER: {"ephemeral": {"volumeClaimTemplate": {"spec": self._view()}}},
             CLAIM_FOLDER: {"persistentVolumeClaim": {"claimName": self.claim}},
@@ -49,7 +50,7 @@ class RestorePod:
         }
         container = {
             "name": CONTAINER,
-            **given["containers"][0],
+            **self.offered["containers"][0],
             "securityContext": self._security(),
             "volumeMounts": [
                 {"name": path[1:], "mountPath": path, "readOnly": path == SNAPSHOT_FOLDER} for path in volumes
@@ -62,7 +63,7 @@ class RestorePod:
         }
         tolerations = [{"key": key, "operator": "Exists"} for key in self.taints]
         spec = {
-            **{key: given[key] for key in ("imagePullSecrets", "nodeSelector", "affinity")},
+            **{key: self.offered[key] for key in ("imagePullSecrets", "nodeSelector", "affinity")},
             "nodeName": self.node_name,
             "tolerations": [{"operator": "Exists"}] if self.node_name else tolerations,
             "restartPolicy": "Never",
@@ -112,9 +113,10 @@ def restore(source: Source, claim: Object, answer: Answer, options: argparse.Nam
     order = FileOrder(title, version.snapshot, *paths, options.overwrite)
     writers = _writers(source, name)
     terms = Terms(options.dry_run, writers={title: writers} if writers else {}, in_use=options.in_use)
-    require_pull_secrets(source, json.loads(answer.pod), answer.storage_namespace)
+    offered = offered_pod(source, name)
+    require_pull_secrets(source, offered, answer.storage_namespace)
     node_name = node_name_for(source, source.namespace, [claim])
-    pod = _admitted(source, RestorePod(name, answer, node_name, (*options.tolerate,)), options.user)
+    pod = _admitted(source, RestorePod(name, answer, offered, node_name, (*options.tolerate,)), options.user)
     print_lines(f"Restoring from snapshot {version.snapshot}, as user {pod.user}")
     job = pod.template().job(job_name("file"), (*COMMAND, argument(order), argument(terms)), KEPT_SECONDS)
     TidyJobRunner(source, print_lines, START_SECONDS).execute(job, print_lines)
