@@ -126,10 +126,8 @@ def test_a_team_lists_versions_and_gets_a_file_back_under_the_level_restricted(s
     rows = [
         line.split() for line in shop.file("versions", "pvc/files", "/reports/march.pdf").splitlines()[1:]
     ]
-    assert [(row[0], row[3], row[7:]) for row in rows] == [
-        ("wednesday", "6", []),
-        ("tuesday", "13", ["also", "in", "1", "older", "snapshot"]),
-    ]
+    # Snapshots in a plain folder share no files.
+    assert [(row[0], row[3]) for row in rows] == [("wednesday", "6"), ("tuesday", "13"), ("monday", "13")]
     march, restore = shop.files / "reports/march.pdf", ("restore", "files", "reports/march.pdf")
     march.unlink()
     assert f"as user {APP}" in shop.file(*restore)

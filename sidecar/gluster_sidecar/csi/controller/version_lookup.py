@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import logging
 import os
-import stat
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -104,7 +103,7 @@ class VersionLookup:
 
     def _versions(self, snapshots: Mapping[str, Record], names: tree.Names) -> Iterator[Version]:
         found = ((name, record, self._look(record, names)) for name, record in snapshots.items())
-        for _, alike in groupby(found, lambda each: _outline(each[0], each[2])):
+        for _, alike in groupby(found, lambda each: _identity(each[0], each[2])):
             (name, record, file), *others = alike
             if file:
                 attributes = file.st_mode, file.st_uid, file.st_gid, file.st_size, int(file.st_mtime)
@@ -140,8 +139,6 @@ class VersionLookup:
             log.info("the versions are not written onto PVC %s: %s", claim.title, error)
 
 
-def _outline(snapshot: str, file: os.stat_result | None) -> object:
-    """A folder's attributes do not tell whether the files in it have changed."""
-    if file is None or stat.S_ISDIR(file.st_mode):
-        return snapshot
-    return file.st_mode, file.st_uid, file.st_gid, file.st_size, file.st_mtime_ns
+def _identity(snapshot: str, file: os.stat_result | None) -> object:
+    """Snapshots share the inode of an unchanged file. Equal attributes would not prove equal contents."""
+    return file.st_ino if file else snapshot
