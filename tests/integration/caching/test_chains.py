@@ -152,6 +152,14 @@ def test_a_write_goes_with_its_sync(rig, pvc):
             wait_for("the write", lambda copy=copy: copy.read_text().strip() == "no sync follows")
 
 
+def test_a_write_that_is_too_long_for_a_chain_is_synced_too(pvc):
+    with open(pvc.a / "log", "xb") as log:
+        for size in (100, 100, 512 << 10, (1 << 20) - 1, 1 << 20, 3 << 20):
+            os.pwrite(log.fileno(), contents := os.urandom(size), 0)
+            os.fsync(log.fileno())
+            assert [copy.read_bytes() == contents for copy in pvc.copies("log").values()] == [True, True]
+
+
 def test_writes_that_went_with_their_syncs_survive_a_power_cut(rig, pvc):
     with open(pvc.a / "log", "xb") as log:
         os.fsync(log.fileno())

@@ -17,6 +17,9 @@
 #include "afr-followers.h"
 #include "afr-transaction.h"
 
+/* A chain travels as one value of a dict, and that has a limit. */
+#define MOST_CHAINED (DICT_KEY_VALUE_MAX_SIZE / 2)
+
 /* The two steps on one copy. */
 typedef struct {
     call_frame_t *frame; /* of the write's transaction */
@@ -139,6 +142,8 @@ afr_pair_begin(call_frame_t *frame, xlator_t *brick)
 
     if (!local->follower || priv->child_count > GF_FOLLOWER_COPIES ||
         AFR_COUNT(local->child_up, priv->child_count) < priv->child_count ||
+        iov_length(local->cont.writev.vector, local->cont.writev.count) >
+            MOST_CHAINED ||
         !(pair = GF_CALLOC(1, sizeof(*pair), gf_afr_mt_char)))
         return NULL;
     if ((pair->second = copy_frame(frame)) && gf_chain_begin(brick))
