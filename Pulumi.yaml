@@ -177,8 +177,8 @@ config:
       default (docs/how-to/verify-release.md).
   holdOpVersion:
     default: false
-    description: Keeps the operating version of GlusterFS after an upgrade, so that you can return to
-      the old image (docs/how-to/upgrade.md).
+    description: Keeps the operating version of GlusterFS after an upgrade, and gives no PVC a home, so
+      that you can return to the old image (docs/how-to/upgrade.md).
   imagePullPolicy:
     type: string
     default: IfNotPresent

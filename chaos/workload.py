@@ -1,11 +1,13 @@
-"""The clients: pods that change files in a new claim and log what was acknowledged. The logs are on the
+"""The clients: pods that change files in new claims and log what was acknowledged. The logs are on the
 machines and outlive the pods. Each machine has a writer with its own folder, and a contender in a shared one.
+Every pod mounts a claim with a home and a spread one.
 One machine has the cleanup client, which deletes the contenders' old files."""
 
 from __future__ import annotations
 
 import json
 import os
+import random
 import shutil
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -13,9 +15,12 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
+from itertools import cycle, product
 from pathlib import Path
 from threading import Lock
 from typing import Any
+
+from gluster_sidecar.contract import driver_name
 
 from chaos import journal, resting
 from chaos.scan import Tree, parse
@@ -23,6 +28,7 @@ from chaos.storage import holds
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.images import PRODUCT
+from lab.settings import NAMESPACE
 from lab.stack import CLASS
 from lab.waiting import wait_for
 
@@ -40,10 +46,12 @@ PROGRAM = (
     "writer",
 )
 """The modules that run in the pods."""
-CLAIM = "chaos"
+CLAIMS = HOMED, SPREAD = "chaos", "chaos-spread"
+"""The second is also the name of its StorageClass."""
 WHOLE_VOLUME = "glusterfs-cluster"
 """The stack's static claim."""
-VOLUME = "/mnt/volume"
+MOUNTS = "/mnt"
+"""A pod has each claim in a folder of this."""
 ANSWER_SECONDS = 60
 HOME = "var/lib/chaos"
 """The folder on each machine that holds the program and the logs."""
@@ -77,6 +85,7 @@ class Client:
     run: str
     """Names the run's folder in the claim."""
     kind: Kind
+    claim: str
 
     @property
     def name(self) -> str:
@@ -84,7 +93,7 @@ class Client:
 
     @property
     def folder(self) -> str:
-        return f"{VOLUME}/{self.run}/{self.name if self.kind is Kind.WRITER else 'shared'}"
+        return f"{MOUNTS}/{self.claim}/{self.run}/{self.name if self.kind is Kind.WRITER else 'shared'}"
 
     @property
     def _log(self) -> Path:
@@ -104,7 +113,7 @@ class Client:
         _apply(self.lab, self.name, self.machine, command)
 
 
-def _apply(lab: Lab, name: str, machine: int, command: Sequence[str], claim: str = CLAIM) -> None:
+def _apply(lab: Lab, name: str, machine: int, command: Sequence[str], claims: Sequence[str] = CLAIMS) -> None:
     container = {
         "name": "app",
         "image": PRODUCT,
@@ -112,7 +121,10 @@ def _apply(lab: Lab, name: str, machine: int, command: Sequence[str], claim: str
         "command": command,
         "workingDir": f"/{HOME}",
         "volumeMounts": [
-            {"name": "files", "mountPath": VOLUME, "mountPropagation": "HostToContainer"},
+            *(
+                {"name": claim, "mountPath": f"{MOUNTS}/{claim}", "mountPropagation": "HostToContainer"}
+                for claim in claims
+            ),
             {"name": "home", "mountPath": f"/{HOME}"},
         ],
     }
@@ -120,7 +132,7 @@ def _apply(lab: Lab, name: str, machine: int, command: Sequence[str], claim: str
         "nodeName": f"kn{machine}",
         "containers": [container],
         "volumes": [
-            {"name": "files", "persistentVolumeClaim": {"claimName": claim}},
+            *({"name": claim, "persistentVolumeClaim": {"claimName": claim}} for claim in claims),
             {"name": "home", "hostPath": {"path": f"/{HOME}"}},
         ],
         "tolerations": [{"operator": "Exists"}],  # the pod resumes when its machine is back
@@ -190,11 +202,11 @@ class Workload:
     def found(self) -> Found:
         """Reads the volume from a new pod that wrote nothing."""
         folders = [client.folder for client in (*self.writers, self.contenders[0])]
-        with self._reader(CLAIM) as run:
+        with self._reader(*CLAIMS) as run:
             scans = [run("python3", "-B", "-m", "chaos.scan", folder) for folder in folders]
             damaged = self._on_resting_files(run, "compare")
         with self._reader(WHOLE_VOLUME) as run:
-            top = Counter(run("ls", "-A", VOLUME).splitlines())
+            top = Counter(run("ls", "-A", f"{MOUNTS}/{WHOLE_VOLUME}").splitlines())
         *writers, shared = (parse(json.loads(scan)) for scan in scans)
         return Found(
             writers,
@@ -206,29 +218,29 @@ class Workload:
     def read_resting_files(self) -> None:
         """Notes wrong contents. Other faults may cause errors meanwhile. Raises LabError."""
         if self.resting_files:
-            with self._reading, self._reader(CLAIM) as run:
+            with self._reading, self._reader(*CLAIMS) as run:
                 lines = self._on_resting_files(run, "compare")
                 self.wrong_reads.extend(line for line in lines if line.endswith(resting.WRONG))
 
     def create_resting_files(self) -> None:
-        with self._reader(CLAIM) as run:
+        with self._reader(*CLAIMS) as run:
             self._on_resting_files(run, "create")
         os.sync()  # the machines share our kernel, so no power cut may undo these files
 
     def _on_resting_files(self, run: Callable[..., str], action: str) -> tuple[str, ...]:
         """Returns the lines that `chaos.resting` prints."""
         lines = list[str]()
-        for first in range(0, self.resting_files, RESTING_AT_ONCE):
-            folder = f"{VOLUME}/{self.cleanup.run}/resting-{first}"
+        for claim, first in product(CLAIMS, range(0, self.resting_files, RESTING_AT_ONCE)):
+            folder = f"{MOUNTS}/{claim}/{self.cleanup.run}/resting-{first}"
             count = min(RESTING_AT_ONCE, self.resting_files - first)
             lines += run("python3", "-B", "-m", "chaos.resting", action, folder, str(count)).splitlines()
         return tuple(lines)
 
     @contextmanager
-    def _reader(self, claim: str) -> Iterator[Callable[..., str]]:
-        """Yields a function that runs a command in a new pod with this claim."""
+    def _reader(self, *claims: str) -> Iterator[Callable[..., str]]:
+        """Yields a function that runs a command in a new pod with these claims."""
         name = "chaos-reader"
-        _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"], claim)
+        _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"], claims)
         try:
             self.lab.kubectl("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=120s")
             yield partial(self.lab.kubectl, "exec", name, "--")
@@ -237,38 +249,56 @@ class Workload:
 
 
 def _provision(lab: Lab, size: int) -> None:
-    spec = {
-        "storageClassName": CLASS,
-        "accessModes": ["ReadWriteMany"],
-        "resources": {"requests": {"storage": str(size)}},
+    spreading = {
+        "apiVersion": "storage.k8s.io/v1",
+        "kind": "StorageClass",
+        "metadata": {"name": SPREAD},
+        "provisioner": driver_name(NAMESPACE),
+        "parameters": {"placement": "spread"},
     }
-    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": CLAIM}, "spec": spec}
-    lab.kubectl("apply", "-f", "-", stdin=json.dumps(claim))
-    lab.kubectl("wait", "--for=jsonpath={.status.phase}=Bound", f"pvc/{CLAIM}", "--timeout=120s")
+    lab.kubectl("apply", "-f", "-", stdin=json.dumps(spreading))
+    for name, storage_class in ((HOMED, CLASS), (SPREAD, SPREAD)):
+        spec = {
+            "storageClassName": storage_class,
+            "accessModes": ["ReadWriteMany"],
+            "resources": {"requests": {"storage": str(size)}},
+        }
+        claim = {
+            "apiVersion": "v1",
+            "kind": "PersistentVolumeClaim",
+            "metadata": {"name": name},
+            "spec": spec,
+        }
+        lab.kubectl("apply", "-f", "-", stdin=json.dumps(claim))
+        lab.kubectl("wait", "--for=jsonpath={.status.phase}=Bound", f"pvc/{name}", "--timeout=120s")
 
 
 @contextmanager
 def at_work(lab: Lab, machines: Sequence[int], run: str, resting_files: int = 0) -> Iterator[Workload]:
     """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there.
 
-    Their claim ends in the trash, because it would block a destroy.
+    Their claims end in the trash, because they would block a destroy.
     """
 
-    def clients(kind: Kind) -> tuple[Client, ...]:
-        return tuple(Client(lab, machine, run, kind) for machine in machines)
+    shared, other = random.Random(run).sample(CLAIMS, 2)
+
+    def clients(kind: Kind, *claims: str) -> tuple[Client, ...]:
+        return tuple(
+            Client(lab, machine, run, kind, claim) for machine, claim in zip(machines, cycle(claims))
+        )
 
     workload = Workload(
         lab,
-        clients(Kind.WRITER),
-        clients(Kind.CONTENDER),
-        clients(Kind.CLEANUP)[0],
-        clients(Kind.LOCKER),
+        clients(Kind.WRITER, *CLAIMS),
+        clients(Kind.CONTENDER, shared),
+        clients(Kind.CLEANUP, shared)[0],
+        clients(Kind.LOCKER, other),
         resting_files,
     )
     names = [f"kn{machine}" for machine in machines]
     lab.kubectl("cordon", *names)
     try:
-        _provision(lab, (1 << 30) + 2 * resting.LARGEST_BYTES * resting_files)
+        _provision(lab, (1 << 29) + 2 * resting.LARGEST_BYTES * resting_files)
         for machine in machines:
             install(lab.paths.node(machine) / HOME)
         if resting_files:
@@ -280,5 +310,6 @@ def at_work(lab: Lab, machines: Sequence[int], run: str, resting_files: int = 0)
     finally:
         with suppress(LabError):  # a hung client does not stop
             workload.stop()
-            lab.kubectl("delete", "pvc", CLAIM, "--ignore-not-found", "--timeout=120s")
+            lab.kubectl("delete", "pvc", *CLAIMS, "--ignore-not-found", "--timeout=120s")
+            lab.kubectl("delete", "storageclass", SPREAD, "--ignore-not-found")
         lab.kubectl("uncordon", *names)

@@ -143,8 +143,8 @@ class GlusterClusterArgs:
     """The storage's image, as the Kubernetes nodes can pull it. Only a released wheel has a default
     (docs/how-to/verify-release.md)."""
     hold_op_version: bool = False
-    """Keeps the operating version of GlusterFS after an upgrade, so that you can return to the old image
-    (docs/how-to/upgrade.md)."""
+    """Keeps the operating version of GlusterFS after an upgrade, and gives no PVC a home, so that you can
+    return to the old image (docs/how-to/upgrade.md)."""
     image_pull_policy: str = "IfNotPresent"
     """When a Kubernetes node pulls the image: `IfNotPresent`, `Always` or `Never`."""
     image_pull_secrets: Sequence[pulumi.Input[str]] = ()

@@ -29,6 +29,7 @@ from gluster_stack.node import Common, GlusterNode
 from gluster_stack.provisioning import declare_claims_guard, declare_provisioning
 from gluster_stack.resources.common import depending
 from gluster_stack.resources.csi_driver import declare_driver
+from gluster_stack.resources.homes import declare_homes
 from gluster_stack.resources.membership import declare_observed, declare_plan, declare_settled, declare_status
 from gluster_stack.resources.namespace import declare_namespace
 from gluster_stack.resources.pod import mark_of
@@ -111,6 +112,7 @@ class GlusterCluster(pulumi.ComponentResource):
             *declare_scheduling(name, args, child),
             declare_status(name, args, child),
             declare_observed(name, args, child),
+            *declare_homes(name, args, child),
         )
         guard = declare_guard(name, args, child)
         clients = declare_client_entry(name, args, child)

@@ -53,10 +53,10 @@ class Applications:
 
 
 @contextmanager
-def applications(team, machines, size="64Mi", fills=True):
+def applications(team, machines, size="64Mi", fills=True, **fields):
     """Their files are in a `subPath`. A restart of a container would end them. With `fills`, their machines
     have room for a new client, and for nothing else."""
-    team.apply(claim("files", size), SETTINGS)
+    team.apply(claim("files", size, **fields), SETTINGS)
     lab = team.stack.lab
     kubectl = [str(lab.paths.bin / "kubectl"), "--kubeconfig", lab.environment()["KUBECONFIG"]]
     with ExitStack() as stack:

@@ -56,6 +56,7 @@ def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
         *(f"gluster-member-{n}" for n in members),
         "gluster-claims",
         "gluster-foundation",
+        "gluster-homes",
         "gluster-observed",
         "gluster-plan",
         "gluster-protection",

@@ -10,7 +10,7 @@ from lab import s3
 from lab.addresses import node_address
 from lab.run import run
 from tests.e2e.backup.backups import NEVER, PASSWORD, backup, give_secret, start, switched_on
-from tests.e2e.claims.teams import Team, claim
+from tests.e2e.claims.teams import Team, claim, spread_class
 from tests.e2e.harness import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -27,7 +27,7 @@ def team(stack, tmp_path_factory):
         made = Team(stack, "days")
         stack.kubectl("create", "namespace", made.namespace)
         wait_for("it has a service account", lambda: made.field("serviceaccount/default", ".metadata.name"))
-        made.apply(claim("files", "200Mi"))
+        made.apply(spread_class(), claim("files", "200Mi", storage_class="spread"))
         made.run("app", "files")
         made.shell("app", "cd /files; for n in $(seq 30); do echo $n > small$n; done; echo x > '$(HOME) ü'")
         yield made

@@ -11,7 +11,7 @@ from gluster_sidecar.contract.changes import COMMAND
 from lab.settings import NAMESPACE
 from tests.e2e.backup.backups import in_pod, static_claim
 from tests.e2e.changes.targets import aside_of
-from tests.e2e.claims.teams import claim
+from tests.e2e.claims.teams import claim, spread_class
 from tests.e2e.disks import full_disks
 from tests.e2e.harness import wait_for
 
@@ -141,6 +141,8 @@ def can_write(stack):
 
 
 def test_an_import_knows_its_copies_after_a_rebalance(team, target, old):
+    team.apply(spread_class(), claim("files", storage_class="spread"))
+    team.bound("files")
     old("mkdir many; for i in $(seq 50); do echo 1 > many/$i; done")
     target.run_import()
     team.stack.set(nodeCount=4)

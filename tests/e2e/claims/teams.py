@@ -47,6 +47,10 @@ def storage_class(name, **fields):
     return kind | {"metadata": {"name": name, "labels": {"of": "test"}}, **fields}
 
 
+def spread_class(name="spread", **fields):
+    return storage_class(name, parameters={"placement": "spread"}, **fields)
+
+
 def pod_spec(*claims, machine=None, mount=None, **security):
     """Mounts each claim at /NAME, as charts do: not as root, and without mount propagation."""
     container = {

@@ -8,6 +8,7 @@ from lab.images import PRODUCT
 from tests import postgres
 from tests.e2e import database
 from tests.e2e.applications import applications, check_settings, upgrade, with_settings
+from tests.e2e.claims.teams import spread_class
 from tests.e2e.clients import clients, free_machines, on_machine, pod_on
 from tests.e2e.harness import wait_for
 
@@ -83,7 +84,8 @@ def test_status_says_why_the_old_clients_go_on(cluster, team):
 
 def test_a_database_a_lock_and_a_listing_go_through_every_change(cluster, team):
     machines = free_machines(cluster)[:2]
-    with applications(team, machines, "400Mi") as running:
+    team.apply(spread_class())  # so that its files move
+    with applications(team, machines, "400Mi", storage_class="spread") as running:
         server = Database(team, machines[0])
 
         def check():

@@ -1,7 +1,7 @@
 """The loss of one set of two and of the only set, recovered by what `status` prints.
 
-RECOVERED_FILES is the number of small files in all PVCs together. RECOVERED_PERCENT fills the volume that far
-before the first loss.
+The PVCs are spread, so that the loss hits each. RECOVERED_FILES is the number of small files in all PVCs
+together. RECOVERED_PERCENT fills the volume that far before the first loss.
 """
 
 import os
@@ -23,7 +23,7 @@ from tests.e2e.claims.teams import (
     pod,
     pod_spec,
     snapshot,
-    storage_class,
+    spread_class,
     workload,
 )
 from tests.e2e.clients import free_machines
@@ -56,9 +56,12 @@ def team(stack, tmp_path_factory):
         app = pod_spec(*NAMES, "bulk", machine=free_machines(stack)[0], runAsUser=0, runAsGroup=0)
         app["containers"][0]["command"] = ["sh", "-c", KEEPS_OPEN]
         claims = [claim(name, f"{QUOTA_MIB}Mi", storage_class="with-acl") for name in NAMES]
-        claims.append(claim("bulk", "2Gi"))
+        claims.append(claim("bulk", "2Gi", storage_class="spread"))
         team.apply(
-            storage_class("with-acl", mountOptions=["acl"]), *claims, workload("Deployment", "app", app)
+            spread_class(),
+            spread_class("with-acl", mountOptions=["acl"]),
+            *claims,
+            workload("Deployment", "app", app),
         )
         team.kubectl("label", "pvc/cache", "gluster-stack.dev/backup=false")
         team.kubectl("rollout", "status", APP, "--timeout=300s")
@@ -173,7 +176,10 @@ def test_one_set_of_two(stack, team):
         write(team, name, "old")
     team.shell(APP, f"for i in $(seq {BULK_FILES}); do yes $i | head -c 4M >/bulk/$i; done")
     bulk = team.shell(APP, "cat /bulk/* | cksum")
-    team.apply(snapshot("before", "database"), *map(claim, ("unwanted", *DELETED)))
+    team.apply(
+        snapshot("before", "database"),
+        *(claim(name, storage_class="spread") for name in ("unwanted", *DELETED)),
+    )
     team.await_snapshot("before")
     team.run("writer", *DELETED)
     team.shell("writer", "touch " + " ".join(f"/{name}/file" for name in DELETED))  # empty PVCs are not kept

@@ -204,6 +204,7 @@ def test_an_upgrade_that_cannot_go_on_says_why(run_release):
 @thorough
 def test_going_back_is_one_pulumi_up(run_release):
     running = run_release(3, 3)
+    running.stack.set(holdOpVersion=True)  # or the PVCs get homes
     for program, image in ((None, PRODUCT), (NEWEST, releases.image_name(NEWEST))):
         running.use(program, image)
         running.up_harms_nothing(image)
