@@ -26,6 +26,18 @@ typedef struct {
     dict_t *xdata;
 } fuse_lookup_t;
 
+int
+fuse_bulk_print(fuse_bulk_t *call, const char *format, ...)
+{
+    va_list values;
+
+    va_start(values, format);
+    call->length += vsnprintf(call->reply + call->length,
+                              GF_BULK_BYTES - call->length, format, values);
+    va_end(values);
+    return call->length < GF_BULK_BYTES ? 0 : -E2BIG;
+}
+
 /* -- reading: lookups side by side, below all caches */
 
 static int

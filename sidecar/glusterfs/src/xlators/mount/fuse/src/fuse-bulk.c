@@ -36,18 +36,6 @@
 #define CLAIMS_PATH "/" FUSE_CLAIMS_FOLDER "/"
 #define REMOVING_RECORD ".record.removing"
 
-int
-fuse_bulk_print(fuse_bulk_t *call, const char *format, ...)
-{
-    va_list values;
-
-    va_start(values, format);
-    call->length += vsnprintf(call->reply + call->length,
-                              GF_BULK_BYTES - call->length, format, values);
-    va_end(values);
-    return call->length < GF_BULK_BYTES ? 0 : -E2BIG;
-}
-
 /* Returns the first translator of that type from `each` on, or NULL. */
 static xlator_t *
 fuse_find_type(xlator_t *each, const char *type)

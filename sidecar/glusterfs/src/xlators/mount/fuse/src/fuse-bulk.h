@@ -27,10 +27,10 @@ typedef struct {
 /* fuse-bulk.c */
 gf_boolean_t
 fuse_bulk_serves(fuse_state_t *state);
-int __attribute__((format(printf, 2, 3)))
-fuse_bulk_print(fuse_bulk_t *call, const char *format, ...);
 
 /* fuse-bulk-files.c. For synctasks. They return 0 or a negative errno. */
+int __attribute__((format(printf, 2, 3)))
+fuse_bulk_print(fuse_bulk_t *call, const char *format, ...);
 int
 fuse_bulk_read(fuse_bulk_t *call);
 int

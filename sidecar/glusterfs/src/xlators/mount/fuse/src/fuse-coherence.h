@@ -77,10 +77,6 @@ fuse_folder_is_guarded(uint64_t nodeid);
 /* fuse-lazy-opens.c */
 gf_boolean_t
 fuse_lazy_open_begin(fd_t *fd, fd_t *creator);
-gf_boolean_t
-fuse_asks_for_own_file(fuse_state_t *state, fuse_resume_fn_t open);
-gf_boolean_t
-fuse_opens_own_file(fuse_state_t *state);
 void
 fuse_lazy_open_end(fd_t *fd);
 void
@@ -89,6 +85,8 @@ gf_boolean_t
 fuse_has_recalled_opens(void);
 void
 fuse_lazy_opens_send(xlator_t *this);
+gf_boolean_t
+fuse_opens_own_file(fuse_state_t *state);
 
 /* fuse-news.c */
 uint64_t
@@ -229,6 +227,8 @@ gf_boolean_t
 fuse_open_by_grant(fuse_state_t *state);
 void
 fuse_give_up_grant(xlator_t *this, inode_t *inode);
+int
+fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr);
 
 /* fuse-settle.c */
 void
@@ -318,6 +318,8 @@ gf_boolean_t
 fuse_was_locked(fuse_state_t *state);
 gf_boolean_t
 fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr);
+gf_boolean_t
+fuse_asks_for_own_file(fuse_state_t *state, fuse_resume_fn_t open);
 
 /* fuse-programs.c */
 gf_boolean_t

@@ -103,8 +103,6 @@ fuse_handles_inherit(xlator_t *this, inode_table_t *table);
 
 /* fuse-reopen.c */
 int
-fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr);
-int
 fuse_flush_writes(fd_t *fd);
 void
 fuse_follow_file(fd_t *fd);

@@ -9,6 +9,8 @@
 
 /* Counts the opens of a file, and decides which of them use the page cache. */
 
+#include <glusterfs/cached-locks.h>
+
 #include "fuse-coherence.h"
 
 void
@@ -175,4 +177,63 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
         }
     }
     return _gf_true;
+}
+
+/* -- files that this client has just made */
+
+typedef struct {
+    fuse_state_t *state;
+    fuse_resume_fn_t open;
+    fd_t *creator;
+} fuse_own_file_t;
+
+static int
+fuse_own_file_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+                  int32_t op_ret, int32_t op_errno, struct iatt *attr,
+                  dict_t *xdata)
+{
+    fuse_own_file_t *file = cookie;
+    fuse_state_t *state = file->state;
+
+    if (file->creator && (state->xdata = state->xdata ?: dict_new()) &&
+        fuse_lazy_open_begin(state->fd, file->creator) &&
+        dict_set_int8(state->xdata, GF_OWN_FILE, 1))
+        fuse_lazy_open_end(state->fd);
+    if (file->creator)
+        fd_unref(file->creator);
+    file->open(state);
+    GF_FREE(file);
+    STACK_DESTROY(frame->root);
+    return 0;
+}
+
+/* Asks AFR whether cached locks let this open be lazy, as a grant would, and
+ * then calls `open`. Returns false at once if they cannot. */
+gf_boolean_t
+fuse_asks_for_own_file(fuse_state_t *state, fuse_resume_fn_t open)
+{
+    xlator_t *top = state->active_subvol;
+    fuse_own_file_t *file = NULL;
+    call_frame_t *frame = NULL;
+    dict_t *xdata = NULL;
+
+    state->is_retry = fuse_retry_opens(state);
+    if (!fuse_open_needs_quiet(state) || !fuse_open_follows_create(state))
+        return _gf_false;
+
+    if ((file = GF_CALLOC(1, sizeof(*file), gf_common_mt_char)) &&
+        (xdata = dict_new()) && !dict_set_int8(xdata, GF_CONTENT_VERSION, 0) &&
+        !dict_set_static_ptr(xdata, GF_OWN_FILE, &file->creator) &&
+        (frame = create_frame(state->this, state->pool))) {
+        *file = (fuse_own_file_t){state, open};
+        frame->root->op = frame->op = GF_FOP_STAT;
+        frame->root->type = GF_OP_TYPE_FOP;
+        STACK_WIND_COOKIE(frame, fuse_own_file_cbk, file, top, top->fops->stat,
+                          &state->loc, xdata);
+    } else {
+        GF_FREE(file);
+    }
+    if (xdata)
+        dict_unref(xdata);
+    return frame != NULL;
 }

@@ -18,34 +18,6 @@ fuse_top_of(fd_t *fd)
     return fd->inode->table->xl;
 }
 
-/* Asks the bricks, and fills the loc. */
-int
-fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr)
-{
-    dict_t *xdata = fuse_keys(GF_EVEN_DELETED, GF_CONTENT_VERSION);
-    uint64_t looked_up = LOOKUP_NOT_NEEDED;
-    inode_t *linked = NULL;
-    int ret = -ENOMEM;
-
-    gf_uuid_copy(loc->gfid, gfid);
-    loc->inode = inode_find(top->itable, gfid) ?: inode_new(top->itable);
-    if (xdata && loc->inode && loc_path(loc, NULL) >= 0)
-        ret = syncop_lookup(top, loc, attr, NULL, xdata, NULL);
-    if (xdata)
-        dict_unref(xdata);
-    if (ret || !(linked = inode_link(loc->inode, NULL, NULL, attr)))
-        return ret ?: -ESTALE;
-    if (linked != loc->inode) {
-        /* Another task was faster. What the graph has learned is in ours. */
-        loc_wipe(loc);
-        ret = fuse_find_file(top, gfid, loc, attr);
-    } else {
-        inode_ctx_set(linked, THIS, &looked_up);
-    }
-    inode_unref(linked);
-    return ret;
-}
-
 /* Empties write-behind. The flush has no application's owner, so locks stay. */
 int
 fuse_flush_writes(fd_t *fd)
