@@ -5,6 +5,7 @@ import os
 import signal
 import stat
 import struct
+import time
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -57,6 +58,30 @@ def test_new_files_are_unmarked_and_closed_together(rig, pvc):
         (pvc.b / name).write_text("more")
 
 
+@contextmanager
+def frozen(pids):
+    with ExitStack() as stack:
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+            stack.callback(os.kill, pid, signal.SIGCONT)
+        yield
+
+
+def test_a_close_does_not_overtake_the_unlock_of_its_idle_file(rig, pvc):
+    """The bricks find the chain of unlocks in their sockets, and the closes right behind it."""
+    bricks = [pid for node in rig.nodes for pid in rig.pids(node)]
+    names = new_names(20)
+    files = [os.open(pvc.a / name, os.O_WRONLY | os.O_CREAT | os.O_EXCL) for name in names]
+    with frozen(bricks):
+        time.sleep(0.6)  # the locks go idle
+        for file in reversed(files):
+            os.close(file)
+        time.sleep(0.2)  # the kernel releases the files after their closes
+    wait_for("no mark", lambda: not rig.unhealed())
+    for name in names:  # it would wait for a lock that has stayed
+        (pvc.b / name).write_text("more")
+
+
 def unpack(path, parts=(b"te", b"xt")):
     """Makes the calls of tar, and returns the open descriptor."""
     file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -88,13 +113,10 @@ def test_the_copies_have_a_new_file_when_the_call_returns(rig, pvc, call):
     client = rig.a.pid()
     for name in new_names(5):
         call(file := unpack(pvc.a / name))
-        os.kill(client, signal.SIGSTOP)
-        try:
+        with frozen([client]):
             assert {(*state(copy), copy.read_text()) for copy in pvc.copies(name).values()} == {
                 (*UNPACKED, "text")
             }
-        finally:
-            os.kill(client, signal.SIGCONT)
         if call is os.fsync:
             os.close(file)
 

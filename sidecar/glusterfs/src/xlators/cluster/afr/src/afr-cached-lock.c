@@ -120,6 +120,24 @@ afr_cached_leave(afr_cached_lock_t *cached)
     afr_cached_release_answered(cached);
 }
 
+/* Closes the file now, unless somebody else has its descriptor. Their close
+ * would be no step of the chain, and could overtake the unlock. */
+static void
+afr_cached_close_in_chain(afr_cached_lock_t *cached)
+{
+    struct list_head hidden = {&hidden, &hidden}; /* from fd_lookup() */
+    gf_boolean_t is_last = _gf_false;
+    fd_t *fd = cached->fd;
+
+    LOCK(&fd->inode->lock);
+    is_last = GF_ATOMIC_GET(fd->refcount) == 1;
+    if (is_last && !list_empty(&fd->inode_list))
+        list_move(&fd->inode_list, &hidden);
+    UNLOCK(&fd->inode->lock);
+    if (is_last)
+        fd_unref(__atomic_exchange_n(&cached->fd, NULL, __ATOMIC_RELAXED));
+}
+
 /* Releases these locks, and closes their files, with one request to each brick.
  * Outside a chain, the close could overtake the unlock. */
 static void
@@ -134,7 +152,7 @@ afr_cached_release_all(afr_private_t *priv, afr_cached_lock_t *first)
     for (cached = first; cached; cached = cached->next_idle) {
         cached->kind->release(cached);
         if (are_chained && cached->fd)
-            fd_unref(__atomic_exchange_n(&cached->fd, NULL, __ATOMIC_RELAXED));
+            afr_cached_close_in_chain(cached);
     }
     for (i = 0; i < priv->child_count; i++)
         gf_chain_end(priv->children[i]);
