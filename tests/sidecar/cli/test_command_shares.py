@@ -66,9 +66,9 @@ def claims(teams, monkeypatch, capsys):
 def test_the_list_and_the_summary_show_who_shares(claims):
     lines = claims()
     assert lines[1:4] == [
-        "ci/uploads 4 MiB 1 MiB (25 %) - - borrows from shop/files",
-        "shop/files 4 MiB 1 MiB (25 %) - - shared with ci/uploads, web/images (read-only)",
-        "web/images 4 MiB 1 MiB (25 %) - - borrows from shop/files (read-only)",
+        "ci/uploads 4 MiB 1 MiB (25 %) spread - - borrows from shop/files",
+        "shop/files 4 MiB 1 MiB (25 %) spread - - shared with ci/uploads, web/images (read-only)",
+        "web/images 4 MiB 1 MiB (25 %) spread - - borrows from shop/files (read-only)",
     ]
     assert "Provisioned: 3 PVCs, 4 MiB requested, 1 MiB used" in lines
     assert "Shared: shop/files with ci/uploads, web/images (read-only)" in lines
@@ -79,8 +79,8 @@ def test_a_deleted_owner_is_no_orphan_and_is_not_taken_for_its_namesake(teams, c
     teams.add(OWNER, CONSENT)
     teams.run_pod(OWNER)
     kept, lines = "the deleted shop/files, kept for ci/uploads, web/images (read-only)", claims()
-    assert f"{teams.owner} 4 MiB 1 MiB (25 %) - - {kept}" in lines
-    assert "shop/files 1 MiB ? app -" in lines
+    assert f"{teams.owner} 4 MiB 1 MiB (25 %) spread - - {kept}" in lines
+    assert "shop/files 1 MiB ? spread app -" in lines
     assert claims("orphans") == ["There are no orphans"]
     assert claims("trash")[1] == f"{teams.owner} shop/files 1 MiB {kept}"
     assert "when all borrowers are deleted" in claims("discard", OWNER, "--yes", code=2)[0]
