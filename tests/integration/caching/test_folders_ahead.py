@@ -68,6 +68,18 @@ def test_the_files_of_a_folder_come_in_one_request(rig, is_listed):
     assert sum(rounds.values()) < 0.1 + 0.3 * len(rig.sets), rounds
 
 
+@fetches_ahead
+def test_the_largest_files_are_got_ahead_too(rig):
+    """Their replies together exceed a mebibyte. A file that is not got ahead costs a round."""
+    pvc, count, size = rig.pvc(), 150, 63 << 10
+    pvc.fill(["large"], count, size)
+    quiet_folders(rig, 0)  # it awaits a later file
+    files, read = paths(pvc.b, ["large"], count), set()
+    rounds = rig.b.rounds(lambda: read.update(file.read_bytes() for file in files), count)
+    assert read == {b"o" * size}
+    assert sum(rounds.values()) < 0.8, rounds
+
+
 def test_a_program_that_only_stats_gets_a_listing_and_no_grant(rig):
     """A grant would cost the next writer a recall, and only a lookup or an open brings one."""
     pvc, folders = quiet_folders(rig, 8)

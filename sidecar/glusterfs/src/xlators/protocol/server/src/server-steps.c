@@ -88,13 +88,16 @@ static void
 server_steps_end(server_steps_t *chain)
 {
     dict_t *reply = dict_new();
+    void *copy = NULL;
     int error = 0;
 
     if (!chain->replies.iov_len)
         error = EINVAL;
+    /* Lookups with contents exceed the limit of dict_set_static_bin(). */
     else if (!reply || !chain->has_all_replies ||
-             dict_set_static_bin(reply, GF_STEPS, chain->replies.iov_base,
-                                 chain->replies.iov_len))
+             !(copy = gf_memdup(chain->replies.iov_base,
+                                chain->replies.iov_len)) ||
+             dict_set_dynptr(reply, GF_STEPS, copy, chain->replies.iov_len))
         error = ENOMEM;
     chain->answer(chain->frame, NULL, chain->frame->this, error ? -1 : 0, error,
                   reply);
