@@ -8,6 +8,7 @@ import json
 import os
 import signal
 from pathlib import Path
+from subprocess import PIPE, Popen
 
 import pytest
 from gluster_sidecar.common.system import clock
@@ -146,6 +147,25 @@ def test_clean_restarts_and_crashes_of_bricks_fail_no_sync(rig):
     assert not failed_syncs(top, NAMES)
 
 
+def test_etcd_starts_again_after_a_clean_restart_of_all_storage_nodes(rig):
+    """It ends at the first fsync that fails."""
+    folder = rig.pvc(500 << 20).a / "etcd"
+
+    def run_etcd():
+        script = f"ip link set lo up; exec etcd --data-dir {folder}"
+        with Popen(["unshare", "--net", "sh", "-c", script], stderr=PIPE, text=True) as etcd:
+            try:
+                assert any("ready to serve client requests" in line for line in etcd.stderr)
+            finally:
+                etcd.terminate()
+                etcd.communicate()
+
+    run_etcd()
+    rig.leave(*rig.nodes)
+    rig.come_back(*rig.nodes)
+    run_etcd()
+
+
 @pytest.mark.parametrize("node", COPIES)
 def test_an_fsync_beside_an_unranked_copy_blames_it(rig, node):
     pvc = rig.pvc()
@@ -239,7 +259,9 @@ def test_a_hand_over_from_the_last_release_fails_syncs_only_after_a_power_cut(tm
                 client.mount(claims.directory("any"), [host(1)])
         early, late = old.values()
         pvc = rig.pvc(clients=(early, late))
-        (pvc.b / "other").write_text("old")
+        for name in ("other", "linked"):
+            (pvc.b / name).write_text("old")
+        (pvc.b / "link").hardlink_to(pvc.b / "linked")
         top = change(rig, pvc)
         rig.leave(*rig.nodes)
         rig.come_back(*rig.nodes)
@@ -248,12 +270,15 @@ def test_a_hand_over_from_the_last_release_fails_syncs_only_after_a_power_cut(tm
 
         for node in COPIES:
             rig.stop_syncs(node)
-        overwrite(pvc.b / "other", "new")
+        for name in ("other", "linked"):
+            overwrite(pvc.b / name, "new")
         cut(rig, *COPIES)
         late.replace()
         (pvc.b / "later").write_text("new")
-        assert failed_syncs(pvc.b, ["other", "later"]) == {"other"}
-        assert not failed_syncs(pvc.b, ["other", "later"])
+        await_syncs(rig, *COPIES)  # so the unlink raises the ctime past the second of the loss
+        (pvc.b / "link").unlink()
+        assert failed_syncs(pvc.b, ["other", "linked", "later"]) == {"other", "linked"}
+        assert not failed_syncs(pvc.b, ["other", "linked", "later"])
 
 
 def test_a_loss_follows_its_file_to_another_set_and_spares_the_others(tmp_path):

@@ -10,6 +10,7 @@
 /* Tells the mount's table of unsynced changes (unsynced.h) which copies have
  * taken each change, and each fsync. */
 
+#include <glusterfs/sharing.h>
 #include <glusterfs/unsynced.h>
 
 #include "afr-transaction.h"
@@ -56,15 +57,30 @@ afr_note_inode_change(xlator_t *this, afr_local_t *local)
                     &change);
 }
 
-/* The same for a change of names. */
+/* Returns a file that has lost a name and keeps another, or NULL. */
+static inode_t *
+afr_file_with_fewer_links(afr_local_t *local)
+{
+    int8_t is_last = 1;
+
+    if (!local->xdata_rsp ||
+        dict_get_int8(local->xdata_rsp, GF_LAST_NAME, &is_last) || is_last)
+        return NULL;
+    return local->op == GF_FOP_RENAME ? local->newloc.inode : local->loc.inode;
+}
+
+/* The same for a change of names, which also raises the files' ctimes. */
 void
 afr_note_entry_change(xlator_t *this, afr_local_t *local)
 {
     gf_answers_t change = afr_answers(this, local);
     unsigned char *gfid = local->cont.dir_fop.buf.ia_gfid;
+    inode_t *unlinked = afr_file_with_fewer_links(local);
 
     if (!change.done)
         return;
+    if (unlinked)
+        gf_unsynced_meet(unlinked->gfid, 0);
     if (local->op == GF_FOP_CREATE || local->op == GF_FOP_MKDIR)
         gf_unsynced_meet(gfid, GF_UNSYNCED_NEW);
     else if (local->op == GF_FOP_RENAME || local->op == GF_FOP_LINK)
