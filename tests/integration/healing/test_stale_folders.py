@@ -10,6 +10,7 @@ from gluster_sidecar.common.gluster.gfid import gfid_at
 from gluster_sidecar.common.gluster.pending_index import DIRTY, DIRTY_INDEX
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
+from tests.integration.commands import run, wait_for
 from tests.integration.default_stack import WITNESS, default_stack
 from tests.integration.healing.interruptions import (
     assert_all_have,
@@ -128,3 +129,36 @@ def test_a_listing_never_comes_from_a_stale_copy(incomplete_folders):
 def test_an_mtime_that_only_stale_copies_can_take_is_refused(incomplete_folders):
     """Their heal would replace it with the time of the change that they have missed."""
     assert outcome(os.utime, incomplete_folders[0], (1000, 1000)) == "ENOTCONN"
+
+
+@pytest.mark.parametrize(("source", "sink"), [(1, 2), (2, 1)])
+def test_a_source_that_keeps_its_mark_after_a_heal_undoes_no_later_change(rig, source, sink):
+    """Its file is immutable, so the heal's last step fails as if it had left (afr-synced-marks.patch)."""
+    pvc = rig.pvc()
+    create(pvc, "f")
+    file, kept = pvc.a / "f", pvc.on(source) / "f"
+    written, gfid = file.stat().st_mtime_ns, gfid_at(str(kept))
+
+    def has_last_step_failed():
+        logs = (rig.files(node) / "var/log/glusterfs/glustershd.log" for node in rig.nodes)
+        lines = (line for log in logs for line in log.read_text().splitlines())
+        return any("xattrop_cbk" in line and gfid in line for line in lines)
+
+    assert rig.heal()
+    rig.leave(sink)
+    file.chmod(0o600)
+    wait_for("the change has ended", lambda: not rig.unhealed(["dirty"]))
+    run("chattr", "+i", str(kept))
+    try:
+        rig.come_back(sink)
+        wait_for("a heal cannot clear the mark", lambda: rig.heal(1) or has_last_step_failed())
+        assert (pvc.on(sink) / "f").stat().st_mode & 0o777 == 0o600
+        rig.leave(source)
+        error = outcome(os.utime, file, (1000, 1000))
+    finally:
+        if rig.down:
+            rig.come_back(*rig.down)
+        run("chattr", "-i", str(pvc.on(source) / "f"))
+    assert rig.heal()
+    rig.b.forget()
+    assert (error, (pvc.b / "f").stat().st_mtime_ns) in {("ENOTCONN", written), (None, 1000 * 10**9)}

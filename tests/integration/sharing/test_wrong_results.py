@@ -1,18 +1,20 @@
 """Calls that random sequences on a healthy volume cannot judge: they need a lease, a race or a fault."""
 
 import errno
+import itertools
 import os
 import stat
 
 import pytest
 from gluster_sidecar.claims.store.meter import NAME_BYTES, Meter
-from gluster_sidecar.contract.claims import FOLDER, directory
+from gluster_sidecar.contract.claims import DATA, FOLDER, directory
 from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
 from tests.differential.strategies import ACCESS_ACL, acl
 from tests.integration.bare import remount, whole_sets, with_witnesses
-from tests.integration.claims.provisioned import MIB, A, B, claims_on
+from tests.integration.claims.provisioned import MIB, A, B, claims_on, mount_for
 from tests.integration.commands import wait_for
+from tests.integration.healing.interruptions import outcome
 from tests.integration.sharing.pools import CLIENTS
 from tests.sharing import remote
 from tests.sharing.single_calls import GROUP, MEMBER, Attributes
@@ -146,17 +148,11 @@ def test_a_file_in_split_brain_does_not_read_as_empty(claims, known_by):
         os.close(os.open(claims.pool.files(B) / "m/split", os.O_RDONLY))
 
 
-@pytest.fixture
-def pairs(tmp_path):
-    with claims_on(tmp_path, "2x2", {"cluster.self-heal-daemon": "off"}, witness=False) as made:
-        yield made
-
-
 @pytest.mark.thorough
-def test_a_meter_in_split_brain_keeps_the_limit_and_is_recreated(pairs):
-    """Two writers can split it only where no witness decides."""
-    claims, claim = pairs, pairs.new(SIZE)
-    split(claims, f"{FOLDER}/{claim.id}/meter", (0, 1, 0))
+def test_a_meter_in_split_brain_keeps_the_limit_and_is_recreated(claims, claim):
+    copy, *_ = split(claims, f"{FOLDER}/{claim.id}/meter", (0, 1, 0))
+    former = os.getxattr(copy, "trusted.gfid")
+    mount_for(claims.pool, A, FOLDER, "/controller", claims.bricks, ("acl",))  # marks by hand recall no cache
     with (claims.path(claim) / "f").open("wb", 0) as file:
 
         def is_refused():
@@ -171,8 +167,9 @@ def test_a_meter_in_split_brain_keeps_the_limit_and_is_recreated(pairs):
         wait_for("the claim is full", is_refused)
         used = file.tell() + NAME_BYTES
     meter = Meter(claims.provisioner.store.folder(claim.id))
-    wait_for("the usage is known", lambda: claims.recount().get(claim.id) == used)
+    wait_for("the usage is known", lambda: claims.recount().get(claim.id) == used, 60)
     assert meter.terms().limit == SIZE
+    assert os.getxattr(copy, "trusted.gfid") != former
 
 
 @pytest.mark.thorough
@@ -187,6 +184,50 @@ def test_with_acls_a_file_that_avoids_a_full_set_has_its_contents(claims, claim)
     on_full_set = (claims.pool.files(1) / "data/brick" / directory(claim.id)).iterdir()
     assert 0 in [file.stat().st_size for file in on_full_set]
     assert [(claims.path(claim, B) / name).read_text() for name in names] == names
+    for node in NODES[:2]:
+        claims.pool.shell(node, "rm /data/full")
+
+
+@pytest.mark.thorough
+def test_a_file_on_a_full_disk_is_renamed_across_sets(claims, claim):
+    """The rename fails unless the file gets its mark."""
+    (file := claims.path(claim) / "f").write_text("text")
+    stored = claims.provisioner.store.folder(claim.id) / DATA / "f"
+    nodes = NODES[:2] if b"-replicate-0>" in os.getxattr(stored, "trusted.glusterfs.pathinfo") else NODES[2:]
+    claims.pool.gluster(1, "volume", "set", "data", "storage.reserve", "10")  # ext4 keeps 1 % of a small disk
+    try:
+        for node in nodes:
+            claims.pool.shell(node, "fallocate -l $(($(stat -f -c '(%f-%b/12)*%S' /data))) /data/full")
+        wait_for("the disks are full", lambda: outcome(os.setxattr, file, "user.try", b"") == "ENOSPC", 60)
+        for number in range(12):
+            file = file.rename(file.with_name(str(number)))
+    finally:
+        for node in nodes:
+            claims.pool.shell(node, "rm -f /data/full")
+        claims.pool.gluster(1, "volume", "set", "data", "storage.reserve", "1")
+    wait_for("they have room", lambda: not outcome(os.setxattr, file, "user.try", b""), 60)
+    assert os.listdir(claims.path(claim, B)) == [file.name]
+
+
+def fill_attributes(file, prefix):
+    for number in itertools.count():
+        if outcome(os.setxattr, file, f"{prefix}.{number}", b"x" * 40):
+            return
+
+
+@pytest.mark.parametrize(("is_reserve_used", "expected"), [(False, {None}), (True, {None, "ENOSPC"})])
+def test_a_rename_across_sets_fails_only_without_room_for_its_mark(claims, claim, is_reserve_used, expected):
+    """Without the mark, a power cut could leave both names. The records of names make way for it."""
+    (file := claims.path(claim) / ("f" * 255)).touch()
+    fill_attributes(file, "user")
+    for node in with_witnesses(*NODES) if is_reserve_used else ():
+        fill_attributes(claims.pool.files(node) / "data/brick" / directory(claim.id) / file.name, "trusted")
+    results = set()
+    for target in (file.with_name(f"{number:0255}") for number in range(20)):
+        results.add(error := outcome(os.rename, file, target))
+        file = file if error else target
+    assert results == expected
+    assert os.listdir(claims.path(claim, B)) == [file.name]
 
 
 @pytest.mark.parametrize("mode", ["3775", "1000"])
