@@ -169,12 +169,27 @@ def test_a_copy_that_has_missed_a_home_does_not_spread_it(rig):
     assert os.getxattr(pvc.on(*rig.bricks[3]).parent, homes.MARK) == pvc.id.encode()
 
 
+def test_a_copy_that_has_missed_a_home_cannot_deny_it_alone(rig):
+    folder = rig.provisioner.store.folder("pvc-missed")
+    rig.volume("heal", "disable")
+    rig.leave(1)
+    homes.create(folder, home := homes.Home("data-client-0", folder.name))
+    rig.come_back(1)
+    with first_set_cut_off(rig, but=1):
+        assert not (rig.brick(1) / claims.FOLDER / folder.name).exists()
+        assert [error_of(homes.of, folder) for _ in ("at once", "later")] == ["ENOTCONN"] * 2
+    rig.volume("heal", "enable")
+    assert (homes.of(folder), error_of(homes.of, folder.with_name("pvc-none"))) == (home, "ENOENT")
+    assert rig.heal()
+
+
 @contextmanager
-def first_set_cut_off(rig):
-    """The sets share their machines, so this cuts the clients off from three ports."""
+def first_set_cut_off(rig, but=None):
+    """The sets share their machines, so this cuts the clients off from ports. The node `but` is left out."""
     status = rig.volume("status", "--xml")
     ports = re.findall(r"<path>/data/brick</path>.*?<port>(\d+)", status, re.DOTALL)
-    ends = ", ".join(f"{address(node)} . {port}" for node, port in zip(rig.sets[0], ports, strict=True))
+    bricks = zip(rig.sets[0], ports, strict=True)
+    ends = ", ".join(f"{address(node)} . {port}" for node, port in bricks if node != but)
     match = f"ip daddr . tcp dport '{{ {ends} }}'"
     with ExitStack() as stack:
         for number in rig.clients:

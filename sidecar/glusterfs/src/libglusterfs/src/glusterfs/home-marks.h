@@ -16,6 +16,10 @@
 #include <glusterfs/homes.h>
 #include <glusterfs/late-mounts.h>
 
+/* A key of the lookups that search for a mark. AFR answers ENOTCONN instead of
+ * ENOENT or ESTALE, unless a quorum of the copies lacks the file. */
+#define GF_PROVE_ABSENCE "glusterfs.prove-absence"
+
 static inline int
 gf_sync_folder(xlator_t *set, inode_t *folder)
 {

@@ -110,6 +110,7 @@ dht_search_ask(xlator_t *this, search_t *search, xlator_t *set)
 
     if (frame && keys && !dict_set_int8(keys, GF_HOME_MARK, 0) &&
         !dict_set_int8(keys, GF_CONTENT_VERSION, 0) &&
+        !dict_set_int8(keys, GF_PROVE_ABSENCE, 0) &&
         (search->loc.name || (!dict_set_int8(keys, GF_HOME_HINT, 0) &&
                               !dict_set_int8(keys, GF_EVEN_DELETED, 1)))) {
         frame->local = search;
