@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import errno
 import threading
 from collections import Counter
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import replace
+from pathlib import Path
 
 from gluster_sidecar.contract.claims import Placement, folder_id
 from gluster_sidecar.contract.homes import CROWDED
@@ -35,6 +38,16 @@ def spread(record: Record) -> Record:
     return replace(record, parameters=replace(record.parameters, placement=Placement.SPREAD))
 
 
+def _create(folder: Path, home: Home, *, is_first_attempt: bool) -> None:
+    """Two sets must never have the same name. Only a first attempt may skip those that are down."""
+    try:
+        homes.create(folder, home)
+    except OSError as error:
+        if error.errno != errno.ENOTCONN or not is_first_attempt:
+            raise
+        homes.create(folder, home, is_nowhere_else=True)
+
+
 class Placer:
     """`kept` returns the bytes of the trash by ID. `overcommit` is in percent; 0 for no bound."""
 
@@ -44,6 +57,8 @@ class Placer:
         """Held from the choice of a home until the store has noted it."""
         self.leaving = frozenset[str]()
         """The bricks of the replica sets that a shrink is about to drain."""
+        self._unfinished = set[str]()
+        """The IDs that may have a folder without a record. `Store.load` removes those of earlier terms."""
 
     def is_leaving(self, replica_set: ReplicaSet) -> bool:
         return replica_set.is_leaving or not self.leaving.isdisjoint(replica_set.bricks)
@@ -75,22 +90,23 @@ class Placer:
             )
         return record, None
 
-    def make_folder(self, record: Record, home: Home | None) -> None:
-        """Leaves a spread one to `Store.write`. A folder that exists is from an earlier attempt."""
-        folder = self._store.folder(record.id)
-        if home is None:
-            return
-        try:
-            if other := relative(record):
+    def settle(self, record: Record, home: Home | None) -> Record:
+        """Creates the folder and writes the record. A folder from an earlier attempt stays where it is."""
+        folder, is_retry = self._store.folder(record.id), record.id in self._unfinished
+        self._unfinished.add(record.id)
+        with suppress(homes.NotYet, FileExistsError):
+            if home and (other := relative(record)):
                 homes.create_beside(folder, self._store.folder(other))
-            else:
-                homes.create(folder, home, is_nowhere_else=not self._store.lacks_records)
-        except homes.NotYet:
+            elif home:
+                _create(folder, home, is_first_attempt=not (is_retry or self._store.lacks_records))
+        try:
+            if home or is_retry:
+                self._store.refresh_home(record.id)
+        except FileNotFoundError:  # `write` makes a spread one
             self._store.note_home(record.id, None)
-            return
-        except FileExistsError:
-            pass
-        self._store.refresh_home(record.id)
+        written = self._store.write(record)
+        self._unfinished.discard(record.id)
+        return written
 
     def expanded(self, record: Record, more: int) -> Record:
         """Returns the record of a PVC that grows by `more`. It asks to be spread if its home cannot promise

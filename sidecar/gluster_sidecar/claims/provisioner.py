@@ -185,9 +185,7 @@ class Provisioner:
                 record, home = self.placer.place(record)
                 self.store.note_home(record.id, home)
             self.store.note(record)
-        if before is None:
-            self.placer.make_folder(record, home)
-        return self.store.write(record)
+        return self.store.write(record) if before else self.placer.settle(record, home)
 
     def _advance(self, identity: str) -> Record | Job:
         with self.store.locked(identity) as record:
