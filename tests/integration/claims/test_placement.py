@@ -1,5 +1,6 @@
 """Where the controller puts PVCs, and when it releases their homes. The tests build on each other."""
 
+import errno
 import os
 import re
 import threading
@@ -13,7 +14,7 @@ from gluster_sidecar.claims.space.volume import Volume
 from gluster_sidecar.claims.store import homes
 from gluster_sidecar.claims.usage.recount import Recount
 from gluster_sidecar.contract.changes import SetAside
-from gluster_sidecar.contract.claims import DATA, Parameters, Placement, directory
+from gluster_sidecar.contract.claims import DATA, Parameters, Placement, State, directory
 from gluster_sidecar.contract.homes import BEGIN, OPTION, released_groups, releasing
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi.controller import report
@@ -136,6 +137,33 @@ def test_a_new_pvc_gets_the_set_with_the_most_unpromised_room(rig):
         leader.provisioner.delete(record.id, is_snapshot=record.is_snapshot)
 
 
+def test_a_second_attempt_keeps_the_folder_of_the_first(rig, monkeypatch):
+    def fail(record):
+        raise OSError(errno.EIO, "the record is not written")
+
+    leader, record = Controller(rig), wanted(10 * MIB)
+    monkeypatch.setattr(leader.store, "write", fail)
+    with pytest.raises(OSError, match="not written"):
+        created(leader.provisioner, record)
+    monkeypatch.undo()
+    (first,) = sets_with(rig, record.name)
+    other = leader.new(400)
+    assert leader.homes(other) == [first], "the other set has more room now"
+    made = created(leader.provisioner, record)
+    assert (sets_with(rig, made.id), leader.homes(made)) == ([first], [first])
+    for each in (made, other):
+        leader.provisioner.delete(each.id, is_snapshot=False)
+
+
+def test_a_recovery_spares_a_deleted_snapshot_that_still_has_its_files(rig):
+    leader, pvc = Controller(rig), filled(rig.pvc(10 * MIB))
+    snapshot = leader.new(is_snapshot=True, source=pvc.id)
+    leader.store.move(snapshot, State.REMOVING)
+    (home,) = leader.homes(pvc)
+    assert snapshot.id in survivors.spared(rig.brick(rig.sets[home - 1][0]))
+    leader.provisioner.delete(pvc.id, is_snapshot=False)
+
+
 def test_a_pvc_that_outgrows_its_home_is_released_with_all_that_belongs_to_it(rig):
     leader, pvc = Controller(rig), filled(rig.pvc())
     snapshot = leader.new(100, is_snapshot=True, source=pvc.id)
@@ -211,15 +239,19 @@ def test_a_shrink_releases_the_homes_of_its_set_first(rig):
     leader = Controller(rig)
     pvcs = [filled(rig.pvc(300 * MIB)) for _ in range(2)]
     assert sorted(leader.homes(*pvcs)) == [1, 2]
+    homes.create(damaged := leader.store.folder("pvc-damaged"), homes.Home("data-client-3", damaged.name))
+    (damaged / DATA).mkdir()
+    (damaged / DATA / "file").write_text("without a record")
     bricks = [f"{host(node)}:/data/{folder}" for node, folder in rig.bricks_by_set()[1]]
     leaving = frozenset(bricks)
     assert leader.round(leaving).cleared == set()
     assert leader.homes(leader.new()) == [1]
     wait_for("the set has no home", lambda: leader.round(leaving).cleared == leaving, 90)
-    assert {*leader.homes(*pvcs)} == {1, None}
+    assert ({*leader.homes(*pvcs)}, homes.of(damaged)) == ({1, None}, None)
     moves.run_to_end(rig, ("volume", "remove-brick", "data", *bricks))
     rig.volume("remove-brick", *bricks, "commit")
     assert [texts(pvc.b) for pvc in pvcs] == [FILES] * 2
+    assert texts(damaged / DATA) == {"file": "without a record"}
     wait_for("the controller sees one set", lambda: len(homes.sets(leader.store.root)) == 1, 60)
     option = re.search(rf"{OPTION}: (\S+)", rig.volume("info"))[1]
     rig.volume("set", OPTION, releasing(option, ()))

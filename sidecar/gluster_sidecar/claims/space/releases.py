@@ -14,7 +14,7 @@ from typing import Final
 
 from gluster_sidecar.claims.placement import fullness, relative
 from gluster_sidecar.claims.provisioner import Provisioner
-from gluster_sidecar.claims.store import homes, tree
+from gluster_sidecar.claims.store import homes, records, tree
 from gluster_sidecar.claims.store.homes import Home, ReplicaSet
 from gluster_sidecar.claims.store.meter import Meter
 from gluster_sidecar.claims.store.records import Record
@@ -94,7 +94,7 @@ class Releases:
             self._wanted, self.backed = {}, {}
             return Request(can_begin, are_marked=self._mark_all())
         self.backed = dict(self._backed(sets))
-        folders = self._finish_releases()
+        folders = self._finish_releases(sets)
         for group, why in self._reasons(sets, folders):
             if len(self._wanted) < MOST_GROUPS:
                 self._wanted.setdefault(group, why)
@@ -118,7 +118,7 @@ class Releases:
                     return False
         return True
 
-    def _finish_releases(self) -> dict[Path, Home]:
+    def _finish_releases(self, sets: Sequence[ReplicaSet]) -> dict[Path, Home]:
         """Returns the folders that still have a home."""
         folders = {}
         for record in self._store.all():
@@ -133,6 +133,7 @@ class Releases:
                 with tree.unless_gone():
                     if its := homes.of(place):
                         folders[place] = its
+        folders |= dict(self._unlisted(sets, folders))
         done = self._wanted.keys() - {home.group for home in folders.values()}
         for record in self._store.all() if done else ():
             if record.id in done and record.state is State.READY:
@@ -141,6 +142,17 @@ class Releases:
                 self._announce(record, REASON, text)
         self._wanted = {group: why for group, why in self._wanted.items() if group not in done}
         return folders
+
+    def _unlisted(
+        self, sets: Sequence[ReplicaSet], known: Mapping[Path, Home]
+    ) -> Iterator[tuple[Path, Home]]:
+        """Yields the further homes of the sets that await their drain, such as one with a damaged record."""
+        for each in sets:
+            if self._placer.is_leaving(each) and not each.is_leaving:
+                for name in filter(records.ID.fullmatch, homes.names(self._store.root, each.name)):
+                    with tree.unless_gone():
+                        if (folder := self._store.folder(name)) not in known and (home := homes.of(folder)):
+                            yield folder, home
 
     def _reasons(self, sets: Sequence[ReplicaSet], folders: Mapping[Path, Home]) -> Iterator[tuple[str, str]]:
         """Yields the groups to release, the most urgent first, and why."""

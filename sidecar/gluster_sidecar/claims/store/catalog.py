@@ -48,7 +48,7 @@ class Store:
         """Whether a replica set was down at each `load` so far, so that unknown records may exist."""
 
     def begin_term(self) -> None:
-        """Another controller may have added records."""
+        """Another controller may have added records, or given homes."""
         self._has_read_all = False
 
     def load(self) -> None:
@@ -84,7 +84,7 @@ class Store:
         with contextlib.suppress(Damaged), self.locked(identity) as record:
             if record is None and records.ID.fullmatch(identity):
                 self._remove_empty(identity)
-            elif self.home(identity):
+            elif record and (self.home(identity) or not self._has_read_all):
                 self.refresh_home(identity)
 
     def home(self, identity: str) -> Home | None:

@@ -65,18 +65,17 @@ def count(brick: Path, folder: str, backed_up: float = 0.0, until: float | None 
 def spared(brick: Path) -> frozenset[str]:
     """Returns the IDs of the folders whose home is this brick's replica set."""
     with tree.unless_gone(), tree.opened(brick, (FOLDER,), os.O_RDONLY) as shelf:
-        folders = (brick / FOLDER / name for name in os.listdir(shelf) if records.ID.fullmatch(name))
-        return frozenset(
-            folder.name
-            for folder in folders
-            if _is_home(folder) and _is_in_use(folder) and not folder_notes.rebuilt(folder)
-        )
+        names = filter(records.ID.fullmatch, os.listdir(shelf))
+        return frozenset(name for name in names if _is_whole(brick / FOLDER / name))
     return frozenset()
 
 
-def _is_in_use(folder: Path) -> bool:
-    """An unfinished copy may have lost its source."""
-    return any(any(folder.glob(f".record.{state}*")) for state in (State.READY, State.TRASHED))
+def _is_whole(folder: Path) -> bool:
+    """An unfinished copy may have lost its source. A deleted snapshot may still be shown by a PVC."""
+    with tree.unless_gone():
+        is_finished = any(any(folder.glob(f".record.{state}*")) for state in {*State} - {State.CREATING})
+        return is_finished and _is_home(folder) and not folder_notes.rebuilt(folder)
+    return False
 
 
 def _is_home(folder: Path) -> bool:
