@@ -57,8 +57,8 @@ class Pvc:
     """`a`, `b` and `all` are its folder on the clients, for the test. `point` is that folder for a program on
     a client's machine."""
 
-    def __init__(self, rig, size, clients, home=None):
-        record = wanted(size)
+    def __init__(self, rig, size, clients, home=None, **fields):
+        record = wanted(size, **fields)
         self.folder = rig.provisioner.store.folder(record.name)
         if home is not None:
             create_home(rig.provisioner, record, home)
@@ -171,9 +171,9 @@ class Rig(Machines):
         self.await_bricks()
         return [self.clients[number] for number in numbers]
 
-    def pvc(self, size=100 * MIB, clients=None, home=None):
-        """`home` is the index of a set, and needs the options `provisioned.HOMES`."""
-        return Pvc(self, size, clients or (self.a, self.b), home)
+    def pvc(self, size=100 * MIB, clients=None, home=None, **fields):
+        """`home` is the index of a set, and needs `provisioned.HOMES`. `fields` are those of the record."""
+        return Pvc(self, size, clients or (self.a, self.b), home, **fields)
 
     def release(self, *groups):
         """Asks for the end of these homes, as the leader does. Returns the option's value."""

@@ -43,6 +43,10 @@ def no_client_dies(rig):
     assert not rig.mend_all()
 
 
+def spread_pvc(rig):
+    return rig.pvc(parameters=claims.Parameters(placement=claims.Placement.SPREAD))
+
+
 def work(top):
     fill(top)
     (top / "d0/e0").rename(top / "d2/moved")
@@ -72,7 +76,7 @@ def test_a_home_sends_nothing_to_another_set(rig, home):
 
 
 def test_clients_of_the_whole_volume_and_a_rebalance_leave_a_home_alone(rig):
-    pvc, spread = rig.pvc(home=1), rig.pvc()
+    pvc, spread = rig.pvc(home=1), spread_pvc(rig)
     expected = fill(pvc.a)
     assert fill(spread.a) == expected
     assert {pvc.id, spread.id} <= {*os.listdir(pvc.folder.parent)}
@@ -104,7 +108,8 @@ def test_open_files_and_folders_find_their_home_again(rig, change):
 
 
 def test_names_cross_only_to_homes_of_the_same_set(rig):
-    one, beside, other, spread = (rig.pvc(home=home).folder / claims.DATA for home in (1, 1, 0, None))
+    one, beside, other = (rig.pvc(home=home).folder / claims.DATA for home in (1, 1, 0))
+    spread = spread_pvc(rig).folder / claims.DATA
     for top in (one, spread):
         (top / "folder").mkdir()
         (top / "file").touch()
@@ -144,7 +149,7 @@ def test_batches_and_the_bricks_of_a_folder_are_those_of_its_home(rig):
 
 
 def test_a_home_is_refused_where_it_would_be_wrong(rig):
-    pvc, spread = rig.pvc(home=1), rig.pvc()
+    pvc, spread = rig.pvc(home=1), spread_pvc(rig)
     shelf, first = pvc.folder.parent, homes.Home("data-client-0", "group")
     assert [one.bricks for one in homes.sets(shelf)] == [(*names_of(b),) for b in rig.bricks_by_set()]
     assert {pvc.id, spread.id} - {*homes.names(shelf, first.set)} == {pvc.id}
@@ -220,7 +225,8 @@ def use_everything(pvc, name):
 
 
 def test_a_home_works_while_another_set_is_cut_off(rig):
-    pvc, unmounted, spread = rig.pvc(home=1), rig.pvc(home=1, clients=(rig.b, rig.controller)), rig.pvc()
+    pvc, spread = rig.pvc(home=1), spread_pvc(rig)
+    unmounted = rig.pvc(home=1, clients=(rig.b, rig.controller))
     (pvc.a / "quiet").write_text("quiet")
     assert os.listdir(pvc.b) == ["quiet"]
     with first_set_cut_off(rig):
