@@ -219,7 +219,7 @@ config:
     type: object
     default: {}
     description: 'Parameters of that class, for new PVCs: `owner`, `group`, `mode`, `onDelete`, `holdSeconds`,
-      `multiAttach` and `snapshots` (docs/claims.md).'
+      `multiAttach`, `snapshots` and `placement` (docs/claims.md).'
   trashDays:
     default: 7
     description: Days for which the files of a deleted PVC can be restored.

@@ -165,7 +165,7 @@ class GlusterClusterArgs:
     """Gives `claim_class` to PVCs that name none. Of several default classes, Kubernetes takes the newest."""
     claim_parameters: Mapping[str, Any] = _texts()
     """Parameters of that class, for new PVCs: `owner`, `group`, `mode`, `onDelete`, `holdSeconds`,
-    `multiAttach` and `snapshots` (docs/claims.md)."""
+    `multiAttach`, `snapshots` and `placement` (docs/claims.md)."""
     trash_days: int = 7
     """Days for which the files of a deleted PVC can be restored."""
     overcommit_percent: int = 100

@@ -9,7 +9,7 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: 'A replica set is lost, and all PVCs lack files: `kubectl gluster recover` shows their
+      summary: 'A replica set is lost, and its PVCs lack files: `kubectl gluster recover` shows their
         backups.'
       runbook: docs/runbooks/GlusterSetLost.md
   - alert: GlusterNoCopyInSync

@@ -57,7 +57,7 @@ ALERTS: Final = (
         "GlusterSetLost",
         CRITICAL,
         1,
-        "A replica set is lost, and all PVCs lack files: `kubectl gluster recover` shows their backups.",
+        "A replica set is lost, and its PVCs lack files: `kubectl gluster recover` shows their backups.",
         _leader('gluster_troubles{kind="no_copy_left"}') + " > 0",
     ),
     Alert(
