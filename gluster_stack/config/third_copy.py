@@ -1,4 +1,4 @@
-"""The raise of `replication` from 2 to 3: what the plan says of it, and what stays refused."""
+"""Tells the sidecars that `replication` was raised from 2 to 3, and refuses to take that back."""
 
 from __future__ import annotations
 
@@ -18,7 +18,11 @@ from gluster_stack.values.problems import Problem, Say, refuse
 def plan_keys(
     args: GlusterClusterArgs, foundation: pulumi.Output[pulumi.Resource]
 ) -> dict[str, pulumi.Input[str]]:
-    """The values are empty for a cluster that was made with three copies, as older sidecars expect."""
+    """Returns the keys of the plan that ask for third copies: their kind, and the zones.
+
+    `foundation` is the ConfigMap with the settings of the first `up`. The values are empty for a cluster that
+    was made with three copies, as older sidecars expect.
+    """
     if args.replication != 3:
         return {}
     made_with: pulumi.Output[Mapping[str, str]] = foundation.apply(
@@ -35,11 +39,14 @@ def plan_keys(
 
 
 def problems(before: Mapping[str, Any], after: Mapping[str, Any], args: GlusterClusterArgs) -> list[Problem]:
-    """Compares the data of two plans."""
-    if raised := before.get(PlanKey.THIRD_COPY):
+    """Returns what is wrong with the step from one plan's data to the next.
+
+    Third copies can neither go nor change their kind, and a raise needs one for each replica set.
+    """
+    if third_copy := before.get(PlanKey.THIRD_COPY):
         if args.replication != 3:
             return [Problem("replication", args.replication, f"was raised to 3 ({KEPT['replication']})", 3)]
-        if args.arbiter != (raised == ARBITER):
+        if args.arbiter != (third_copy == ARBITER):
             return [Problem("arbiter", args.arbiter, f"cannot change ({KEPT['arbiter']})", not args.arbiter)]
     elif after.get(PlanKey.THIRD_COPY) in (FULL, ARBITER):
         sets = len(parse_nodes(before[PlanKey.NODES])) // 2
@@ -53,7 +60,10 @@ def problems(before: Mapping[str, Any], after: Mapping[str, Any], args: GlusterC
 
 
 def refuse_fewer(name: str, args: GlusterClusterArgs, say: Say) -> pulumi.ResourceOptions:
-    """Returns the plan's options. Only its last inputs tell that the copies were raised."""
+    """Returns resource options for the plan, with a hook that refuses an update that has `problems`.
+
+    It takes a hook, because only the plan's former inputs show that the copies were raised.
+    """
 
     def compare(change: pulumi.ResourceHookArgs) -> None:
         before, after = (

@@ -1,7 +1,11 @@
 """Gives folders a home: one replica set that has all their files. Functions raise OSError.
 
-Only a folder directly in a shelf can have one. The shelves are the claims' folder and the Jobs' scratch
-space. fuse-homes.c in sidecar/glusterfs has the other side.
+Only a folder directly in a *shelf* can have a home. The two shelves are the claims' folder and the Jobs'
+scratch space. A folder without a home is *spread* over all sets. Homes that belong together, such as a PVC's
+and its snapshots', form a *group*, and are *released*, which spreads them, as one.
+
+Each function sends a command to the FUSE client, as an extended attribute of the shelf. fuse-homes.c in
+sidecar/glusterfs answers it.
 """
 
 from __future__ import annotations
@@ -14,16 +18,16 @@ from typing import Final, NamedTuple
 from .bricks import PREFIX, Room
 
 MARK: Final = "trusted.glusterfs.dht.home"
-"""On the bricks. Its value is the folder's group."""
+"""The attribute that a folder with a home has on the bricks. Its value is the folder's group."""
 
 
 class NotYet(OSError):
-    """The volume has no homes yet, or a client that knows none is connected."""
+    """The volume has no homes yet, or a client that does not support them is connected."""
 
 
 class ReplicaSet(NamedTuple):
     name: str
-    """That of its first brick in the volume file. A later set can reuse it, so it must not be stored."""
+    """The name of its first brick in the volume file. A later set can reuse it, so it must not be stored."""
     bricks: tuple[str, ...]
     """As `HOST:PATH`."""
     is_leaving: bool
@@ -31,7 +35,7 @@ class ReplicaSet(NamedTuple):
     """This and the inodes are None while it is down."""
     inodes: Room | None
     has_old_clients: bool
-    """Whether a client that knows no homes may be connected."""
+    """Whether a client that does not support homes may be connected."""
 
 
 class Home(NamedTuple):
@@ -41,7 +45,7 @@ class Home(NamedTuple):
 
 
 def sets(shelf: Path) -> list[ReplicaSet]:
-    """Returns them in the volume's order; none if the client cannot tell."""
+    """Returns the replica sets in the volume's order; none if the client cannot tell."""
     return [_parse_set(*line.split()) for line in _get(shelf, "sets/").splitlines()]
 
 
@@ -52,10 +56,10 @@ def _parse_set(name: str, is_leaving: str, has_old_clients: str, *words: str) ->
 
 
 def of(folder: Path) -> Home | None:
-    """Returns None for a spread folder. It asks the bricks, which also ends a home that is released."""
+    """Returns the folder's home, or None if it is spread. Asking also completes a pending release."""
     if words := _get(folder.parent, f"home/{folder.name}").split():
         return Home(*words)
-    folder.stat()
+    folder.stat()  # raises if it does not exist
     return None
 
 
@@ -68,21 +72,22 @@ def names(shelf: Path, set_name: str) -> list[str]:
         except OSError as error:
             if error.errno != errno.E2BIG:
                 raise
-            parts *= 2
+            parts *= 2  # a reply was too long, so ask for smaller parts
         else:
             return text.split("\0")[:-1]
 
 
 def create(folder: Path, home: Home, *, is_nowhere_else: bool = False) -> None:
-    """Creates and syncs a folder that only root can enter. It is spread if its group is being released.
+    """Creates and syncs a folder with that home, which only root can enter.
 
-    All sets must be up, to show that the name is free. `is_nowhere_else` promises that no other has it.
+    If its group is being released, the folder is spread instead. All sets must be up, to show that the name
+    is free, unless `is_nowhere_else` promises that.
     """
     _set(folder, f"settle/{folder.name}/{home.set}/{'only' if is_nowhere_else else ''}", home.group)
 
 
 def create_beside(folder: Path, other: Path, group: str = "") -> None:
-    """Creates a folder on the set of `other` and by default in its group, or a spread one if that is."""
+    """Creates a folder on the set of `other` and by default in its group, or a spread one if `other` is."""
     if home := of(other):
         create(folder, Home(home.set, group or home.group), is_nowhere_else=True)
     else:
@@ -90,7 +95,7 @@ def create_beside(folder: Path, other: Path, group: str = "") -> None:
 
 
 def mark(folder: Path, group: str) -> None:
-    """Makes an existing folder a home, unless it is one. That takes a volume of one set."""
+    """Gives an existing folder a home, unless it has one. The volume must have only one set."""
     _set(folder, f"mark/{folder.name}", group)
 
 

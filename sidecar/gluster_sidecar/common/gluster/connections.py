@@ -1,7 +1,8 @@
 """Who is connected to this node's GlusterFS, and which connections are not encrypted.
 
-The transport creates a marker file for each one that it accepts (`patches/socket-encryption.patch`).
-Connections from before it began to do so are all unencrypted.
+The kernel's tables list the connections. Each unencrypted one also has a marker file, `ADDRESS:PORT`, which
+GlusterFS creates when it accepts it (`patches/socket-encryption.patch`). It does so only once encryption is
+being switched on, so `note_all` marks the connections from before.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ _LISTENING: Final = "0A"
 
 
 def note_all(folder: Path) -> None:
-    """Creates a marker file for every current connection."""
+    """Marks every current connection as unencrypted."""
     folder.mkdir(parents=True, exist_ok=True)
     for name in _established():
         (folder / name).touch()
@@ -34,20 +35,20 @@ def plain(folder: Path) -> dict[str, float]:
     except FileNotFoundError:
         return {}
     alive = frozenset(_established()) if noted else frozenset[str]()
-    found = dict[str, float]()
+    connected_at = dict[str, float]()
     for file in noted:
         if file.name in alive:
             address = file.name.rpartition(":")[0]
-            found[address] = max(found.get(address, 0.0), file.stat().st_mtime)
+            connected_at[address] = max(connected_at.get(address, 0.0), file.stat().st_mtime)
         else:
             file.unlink(missing_ok=True)
-    return found
+    return connected_at
 
 
 def brick_clients() -> int | None:
     """Counts the connections to this node's brick; None if no brick listens."""
-    found = _accepted(_BRICK_PORTS)
-    return None if found is None else len(found)
+    clients = _accepted(_BRICK_PORTS)
+    return None if clients is None else len(clients)
 
 
 def is_serving() -> bool:
@@ -63,13 +64,13 @@ def _accepted(ports: Collection[int]) -> list[str] | None:
     """Returns `ADDRESS:PORT` of each client of these ports; None if nothing listens on them. Only listening
     ports count, because an outgoing connection may use an unused brick port as its source."""
     lines = [line.split() for file in TABLES if file.exists() for line in file.read_text().splitlines()[1:]]
-    ours = {_port(here) for _, here, _, state, *_ in lines if state == _LISTENING}.intersection(ports)
+    ours = {_port(local) for _, local, _, state, *_ in lines if state == _LISTENING}.intersection(ports)
     if not ours:
         return None
     return [
-        f"{_address(there.rpartition(':')[0])}:{_port(there)}"
-        for _, here, there, state, *_ in lines
-        if state == _ESTABLISHED and _port(here) in ours
+        f"{_address(remote.rpartition(':')[0])}:{_port(remote)}"
+        for _, local, remote, state, *_ in lines
+        if state == _ESTABLISHED and _port(local) in ours
     ]
 
 

@@ -1,4 +1,5 @@
-"""Decides what a change does with each entry of its source and its target. It changes nothing."""
+"""Plans an import, restore or revert: it compares the source's files with the target PVC's, and gives each
+path an `Action`. It changes no file."""
 
 from __future__ import annotations
 
@@ -18,7 +19,10 @@ READERS: Final = 8
 
 
 class Mode(StrEnum):
+    """How much of the target may change."""
+
     ADD = "add"
+    """Only adds what is missing."""
     OVERWRITE = "overwrite"
     """Also replaces files, but no folder: that may hold newer files."""
     MIRROR = "mirror"
@@ -26,16 +30,19 @@ class Mode(StrEnum):
 
 
 class Action(StrEnum):
+    """What happens to one path."""
+
     ADD = "add"
     REPLACE = "replace"
     ADJUST = "adjust"
     """A folder gets the source's attributes."""
     CHECK = "check"
-    """Only a loaded copy tells whether it differs."""
+    """It looks the same, but must be fetched from the source to be sure."""
     SAME = "same"
     KEEP = "keep"
     """It differs, and the target's stays."""
     SKIP = "skip"
+    """It lies in `Scope.skipped`."""
     PLACED = "placed"
     """It has been added or replaced."""
     DELETE = "delete"
@@ -43,26 +50,32 @@ class Action(StrEnum):
 
 NEW: Final = (Action.ADD, Action.REPLACE)
 DISPLACED: Final = (Action.REPLACE, Action.DELETE)
+"""The target's entry leaves its place."""
 LOADED: Final = (*NEW, Action.ADJUST, Action.CHECK)
+"""The source's entry must be fetched."""
 _ALIKE: Final = (Action.SAME, Action.CHECK)
 
 Equals = Callable[[Entry, Entry], bool | None]
-"""Takes the source's and the target's entry, which have the same outline. Returns None if it cannot tell."""
+"""Whether the source's and the target's entry are equal; None if it cannot tell. It gets only entries whose
+mode, owners, size and time agree."""
 
 
 @dataclass(frozen=True, slots=True)
 class Scope:
+    """Which paths a change concerns, and how."""
+
     mode: Mode
     below: Names = ()
     """The only path that is concerned."""
     skipped: frozenset[Names] = frozenset()
 
     def leads_to_skipped(self, names: Names) -> bool:
+        """Whether this path is skipped, or is a folder above one that is."""
         return any(path[: len(names)] == names for path in self.skipped)
 
 
 class Comparison:
-    """The tags of both indexes are actions."""
+    """Holds the entries of both sides, each tagged with its `Action`."""
 
     def __init__(self, scope: Scope, progress: Progress) -> None:
         self.scope, self._progress = scope, progress
@@ -73,6 +86,7 @@ class Comparison:
         self.target.close()
 
     def compare(self, source: Iterable[Entry], target: Iterable[Entry], equals: Equals) -> None:
+        """Lists both sides and tags each path of the source. A mirror deletes what then has no tag."""
         self.source.add(self._progress.counting("listed {} entries of the source", source))
         self.target.add(self._progress.counting("listed {} entries of the PVC", target))
         for entry, action in self._progress.counting("compared {} entries", self._actions(equals)):
@@ -84,6 +98,7 @@ class Comparison:
                 self.target.tag(entry.names, Action.DELETE)
 
     def settle(self, names: Names, action: Action) -> None:
+        """Tags the path on both sides."""
         self.source.tag(names, action)
         self.target.tag(names, action)
 
@@ -119,7 +134,7 @@ class Comparison:
         return Action.KEEP if stays else Action.REPLACE
 
     def _is_linked_alike(self, entry: Entry) -> bool:
-        """Whether it shares its file with the same earlier name on both sides, or with none."""
-        ours = self.source.link_with(entry, *_ALIKE)
-        theirs = self.target.link_with(self.target.get(entry.names) or entry, *_ALIKE)
-        return (ours and ours.names) == (theirs and theirs.names)
+        """Whether its hard links agree: on both sides it is linked to the same earlier path, or to none."""
+        in_source = self.source.link_with(entry, *_ALIKE)
+        in_target = self.target.link_with(self.target.get(entry.names) or entry, *_ALIKE)
+        return (in_source and in_source.names) == (in_target and in_target.names)

@@ -1,5 +1,8 @@
 """Decides when a sidecar can skip an observation.
 
+Before each observation the loop takes a `Mark`, which is cheap. If the observation leaves nothing to do, the
+loop keeps a `Rest`, and skips further observations while `Rest.lasts`.
+
 A `gluster` command costs 75 ms of CPU time, and processing its output costs about as much.
 Every five seconds, that is several percent of a core on every node. While the cluster is healthy and no cheap
 signal has changed, a cycle would only repeat its decisions and reports. So the leader observes only every
@@ -21,11 +24,13 @@ from gluster_sidecar.contract.homes import BYTES_KEY
 from gluster_sidecar.storage_node import planner
 
 LOOK_SECONDS: Final = 90
+"""The longest time for which the leader skips observations."""
 BYSTANDER_SECONDS: Final = 900
 """The interval for non-leaders. The leader handles what only an observation shows, such as a disconnected
 peer."""
 
 FEW: Final = 16
+"""In a pool of up to this many storage nodes, all react to a report at once."""
 LONGEST_PATIENCE: Final = 60.0
 
 
@@ -71,7 +76,8 @@ def coordination(document: Object) -> object:
 
 @dataclass(frozen=True, slots=True)
 class Rest:
-    """The state just before an observation that gave this sidecar nothing to do."""
+    """A period without observations. It holds the state from just before the last one, which gave this
+    sidecar nothing to do."""
 
     began: float
     """Seconds of a monotonic clock."""
@@ -80,17 +86,17 @@ class Rest:
     rank: int | None
     """This node's position in the order of seniority."""
     calm: bool = True
-    """The result of `is_calm`."""
+    """Whether the whole cluster had nothing to do or to wait for: see `is_calm`."""
     patience: float = 0.0
-    """The result of `patience`; 0 for the leader."""
+    """The seconds for which it lasts although other nodes change: see `patience`. 0 for the leader."""
 
     def lasts(self, now: float, mark: Mark | None) -> bool:
         """Whether a new observation would find no change, or only changes that can wait."""
         if mark is None or mark.own != self.mark.own:
             return False
         longest = LOOK_SECONDS if self.is_leader else BYSTANDER_SECONDS
-        same = self.calm and mark == self.mark
-        return now - self.began < (longest if same else self.patience)
+        is_unchanged = self.calm and mark == self.mark
+        return now - self.began < (longest if is_unchanged else self.patience)
 
 
 def is_calm(cluster: Cluster, decisions: Iterable[planner.Decision]) -> bool:
@@ -122,15 +128,15 @@ def is_calm(cluster: Cluster, decisions: Iterable[planner.Decision]) -> bool:
 
 
 def _awaits_scan(cluster: Cluster, volume: Volume) -> bool:
-    """Whether this brick's blame report does not yet cover the current processes of the other bricks. The
-    report follows shortly after they start."""
-    mine = volume.bricks_of(cluster.host(cluster.me))
-    said = cluster.own.blames or {}
-    for other in volume.set_of(mine[0]) if mine else ():
-        if other == mine[0]:
+    """Whether this node has yet to report which writes another brick of its set lacks, since that brick's
+    process started. The report follows shortly after the start."""
+    own_bricks = volume.bricks_of(cluster.host(cluster.me))
+    reports = cluster.own.blames or {}
+    for other in volume.set_of(own_bricks[0]) if own_bricks else ():
+        if other == own_bricks[0]:
             continue
         holder = cluster.member_of(other)
         process = holder.process if holder is not None and holder.brick == other.id else ""
-        if other.id not in said or said[other.id].process != process:
+        if other.id not in reports or reports[other.id].process != process:
             return True
     return False

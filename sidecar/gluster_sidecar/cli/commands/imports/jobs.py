@@ -1,4 +1,7 @@
-"""The Jobs of an import. They run in the PVC's namespace, because a pod mounts PVCs only there."""
+"""Builds the Jobs that measure and copy an import's source.
+
+They run in the PVC's namespace, because a pod mounts PVCs only there.
+"""
 
 from __future__ import annotations
 
@@ -28,12 +31,15 @@ LABEL: Final = f"{DOMAIN}/import"
 
 
 def label_of(claim: str) -> str:
-    """A PVC's name may be too long for a label."""
+    """Returns the value of `LABEL` for a PVC. It is a hash, because the name may be too long for a label."""
     return hashlib.sha256(claim.encode()).hexdigest()[:16]
 
 
 def require_pull_secrets(there: Source, client: Object, storage_namespace: str) -> None:
-    """From Kubernetes 1.35 on, a pod needs them even if its node has the image. Raises Unavailable."""
+    """Raises Unavailable if the namespace of `there` lacks a pull secret that the pod spec `client` names.
+
+    From Kubernetes 1.35 on, a pod needs them even if its node has the image.
+    """
     for name in (secret["name"] for secret in client.get("imagePullSecrets") or ()):
         try:
             there.get(f"/api/v1/namespaces/{there.namespace}/secrets/{name}", {})
@@ -53,19 +59,23 @@ def require_pull_secrets(there: Source, client: Object, storage_namespace: str) 
 @dataclass(frozen=True, slots=True)
 class ImportJobs:
     source: str
+    """As the user wrote it, such as `pvc/old`."""
     claim: str
+    """The name of the PVC to fill."""
     client: Object
     """The spec of the storage's client pods, which has the image and the Kubernetes nodes that can mount."""
     node_name: str = ""
-    """The only one that can mount the PVCs now."""
+    """The only Kubernetes node that can mount the PVCs now; empty if any can."""
     tolerations: tuple[Object, ...] = ()
 
     def measurement(self) -> Object:
+        """Returns the Job that finds the size of the source."""
         return self._template(Verb.MEASURE).job(
             job_name("import-measure"), (*COMMAND, Verb.MEASURE, self.source)
         )
 
     def copy(self, name: str, verb: Verb, locking: Callable[[Template], Template]) -> Object:
+        """Returns a Job that copies. `locking` marks it as a holder of the lock on the PVC."""
         return locking(self._template(verb)).job(name, (*COMMAND, verb, self.source))
 
     def _template(self, verb: Verb) -> Template:
@@ -83,6 +93,7 @@ class ImportJobs:
         container = {
             "name": CONTAINER,
             **{key: self.client["containers"][0][key] for key in ("image", "imagePullPolicy")},
+            # The operation's Job writes its orders into these annotations before it starts this one.
             "env": [
                 {"name": name, "valueFrom": {"fieldRef": {"fieldPath": f"metadata.annotations['{key}']"}}}
                 for name, key in ORDERS.items()
