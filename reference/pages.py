@@ -5,12 +5,14 @@ from __future__ import annotations
 import argparse
 import json
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 import yaml
 from gluster_sidecar.cli.arguments import parser
+from gluster_sidecar.cli.commands.backup import JOB_CODES
 from gluster_sidecar.codec import camel_case
 from gluster_sidecar.contract import CONTROLLER_PORT, HEALTH_PORT
 from gluster_sidecar.contract.metrics import METRICS, Reporter
@@ -72,25 +74,37 @@ def alerts() -> str:
 
 
 def commands() -> str:
+    """Explains a flag only once, at the top, if three or more commands have it alike."""
     arguments = {
         name: (does, command, [action for action in command._actions if action.dest != "help"])
         for name, does, command in _commands(parser())
     }
-    common = [action for action in arguments["status"][2] if action.dest in CLUSTER_ARGUMENTS]
+    connection = [action for action in arguments["status"][2] if action.dest in CLUSTER_ARGUMENTS]
+    own = {
+        name: [action for action in actions if action.dest not in CLUSTER_ARGUMENTS]
+        for name, (_, _, actions) in arguments.items()
+    }
+    uses = Counter(_item(action) for actions in own.values() for action in actions if action.option_strings)
+    shared = [item for item, count in uses.items() if count >= 3]
     text = (
         f"# Commands of `kubectl gluster`\n{MADE} Installation and examples: [status](../status.md).\n"
-        f"Each command that asks a cluster takes these arguments after its name:\n\n{_arguments(common)}"
+        "Each command that asks a cluster takes these arguments after its name:\n\n"
+        f"{''.join(map(_item, connection))}\nSeveral take these:\n\n{''.join(shared)}"
+        f"\nFor `backup` and `import`, {JOB_CODES}.\n"
     )
-    for name, (does, command, actions) in arguments.items():
+    for name, (does, command, _) in arguments.items():
         text += f"\n## {name}\n{_sentence(does)}"
-        text += f" {_sentence(command.epilog)}\n" if command.epilog else "\n"
-        if own := [action for action in actions if action.dest not in CLUSTER_ARGUMENTS]:
-            text += f"\n{_arguments(own)}"
+        text += f" {_sentence(command.epilog)}\n" if command.epilog and command.epilog != JOB_CODES else "\n"
+        items = [_item(action) for action in own[name] if _item(action) not in shared]
+        if flags := [f"`{_spelling(action)}`" for action in own[name] if _item(action) in shared]:
+            items.append(f"- {', '.join(flags)}\n")
+        if items:
+            text += f"\n{''.join(items)}"
     return text
 
 
-def _arguments(actions: Iterable[argparse.Action]) -> str:
-    return "".join(f"- `{_spelling(action)}`: {action.help}\n" for action in actions)
+def _item(action: argparse.Action) -> str:
+    return f"- `{_spelling(action)}`: {action.help}\n"
 
 
 def _commands(above: argparse.ArgumentParser) -> Iterator[tuple[str, str, argparse.ArgumentParser]]:
@@ -117,7 +131,7 @@ def metrics() -> str:
     text = (
         f"# Metrics\n{MADE} Each sidecar serves them at `/metrics`, port {HEALTH_PORT} of its node,\n"
         f"and the controller at port {CONTROLLER_PORT} of its pod.\n"
-        "What is not known is absent: it is neither 0 nor any other number.\n"
+        "An unknown value is absent, and never 0.\n"
     )
     for teller in Reporter:
         rows = (
@@ -147,7 +161,7 @@ def settings() -> str:
     )
     text += table(("setting", "default", "meaning"), rows)
     kept = ", ".join(f"`{key}`" for key in declared if key in fixed)
-    return f"{text}\nThe first `pulumi up` fixes {kept}:\nanother value takes another storage cluster.\n"
+    return f"{text}\nThe first `pulumi up` fixes {kept}.\n"
 
 
 def objects() -> str:

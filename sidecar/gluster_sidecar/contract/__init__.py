@@ -8,19 +8,17 @@ The objects of one storage cluster, all in its namespace:
 ========================  =====================================================================
 ReplicationController     `gluster-<n>`: one pod of two containers on the network of its Kubernetes node
 Service                   `gluster-<n>`: headless; its DNS name is the node's name in the pool
-ConfigMap (member)        `gluster-member-<n>`: node n exists. A finalizer holds it until the node is
-                          drained, which also holds back the node's resources that Pulumi deletes after it
+ConfigMap (member)        `gluster-member-<n>`: storage node n exists. Its finalizer makes Pulumi
+                          wait until that node is drained
 ConfigMap (plan)          `gluster-plan`: the desired state of the cluster as a whole. If it is
                           gone and every member is being deleted, the cluster is torn down
 ConfigMap (settled)       `gluster-settled`: whether the cluster matches the plan; `pulumi up` waits for it
 ConfigMap (status)        `gluster-status`: the whole cluster in one document, for people
-ConfigMap (observed)      `gluster-observed`: what the leader observed and decided last, for people. It has
-                          no `KIND_LABEL`, so no sidecar watches it
+ConfigMap (observed)      `gluster-observed`: what the leader observed and decided last, for people
 ConfigMap (traffic)       `gluster-traffic`: the controller's report on the traffic of PVCs, rewritten
-                          every ten seconds. Nobody watches it
+                          every ten seconds
 ConfigMap (homes)         `gluster-homes`: what the controller asks of the leader about the homes of PVCs
-ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned PVCs. No sidecar
-                          watches it
+ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned PVCs
 ConfigMap (backup)        `gluster-backup`: the settings of backups, and how the last ones have ended
 CronJob                   `gluster-scrub`, `gluster-backup`, `gluster-rehearsal`: compare the copies, back
                           the PVCs up, and rehearse a restore
@@ -30,6 +28,8 @@ Secret                    `gluster-authority`, `gluster-client-certificate`: key
 Lease                     `gluster-actor`: held by the leader, the only sidecar that may change the cluster
 Deployment + Lease        `gluster-controller`: provisions PVCs, while it holds the Lease
 ========================  =====================================================================
+
+No sidecar watches the ConfigMaps `observed`, `traffic` and `claims`, which change often.
 
 The stack owns the keys it declares (`MemberKey.NODE`, `PlanKey.NODES`, ...); the sidecars own the
 rest and write them as field manager `FIELD_MANAGER`, so neither sees the other's fields as drift.
