@@ -116,8 +116,9 @@ def test_a_probe_is_repeated_only_if_the_kubelet_was_away(tmp_path, status, outc
 
 def test_a_probe_that_a_kubelets_crash_has_cut_short_is_repeated_if_that_does_no_harm(tmp_path):
     pod = local_pod(tmp_path)
-    pod.sandbox.api.execute = Mock(wraps=pod.sandbox.api.execute, side_effect=["", DEFAULT, ""])
+    pod.sandbox.api.execute = Mock(wraps=pod.sandbox.api.execute, side_effect=["", DEFAULT] * 2 + [""])
     assert pod.run("capacity", "/files") > 0
+    file_checks.mark(pod, "text")
     with pytest.raises(Unavailable, match="does not answer"):
         pod.run("exchange", "/files/name", "text")
 

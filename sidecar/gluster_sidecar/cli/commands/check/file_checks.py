@@ -36,12 +36,12 @@ def prepare_reference_pod(reference_pod: ProbePod) -> None:
 
 
 def mark(reference_pod: ProbePod, text: str) -> None:
-    reference_pod.run("exchange", f"{FILES}/{MARKER}", text)
+    reference_pod.run("write", f"{FILES}/{MARKER}", text)
 
 
 def sharing(pod: ProbePod, reference_pod: ProbePod) -> Result:
     path, question, answer = f"{FILES}/{pod.name}", secrets.token_hex(), secrets.token_hex()
-    pod.run("exchange", path, question)
+    pod.run("write", path, question)
     if reference_pod.run("exchange", path, answer) != question:
         return failed(
             f"{reference_pod.node_name} does not see a file that was written and closed here.", _ADVICE

@@ -90,6 +90,7 @@ def fsync(path: str) -> float:
 OPERATIONS: Final[Mapping[str, Callable[..., object]]] = {
     "read": read,
     "exchange": exchange,
+    "write": exchange,  # for a caller that ignores the former contents, and so may repeat it
     "lock": lock,
     "hold": lock,
     "write-at": write_at,
