@@ -22,7 +22,7 @@ from gluster_sidecar.claims.copies.runner import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.store.catalog import Store
 from gluster_sidecar.claims.store.records import Record
-from gluster_sidecar.contract import claims, volume_options
+from gluster_sidecar.contract import claims, homes, volume_options
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.holder import bind_mount
 from gluster_sidecar.csi.holder.fuse_client import Client
@@ -38,6 +38,7 @@ def options(copies: int, has_witnesses: bool) -> dict[str, str]:
         **volume_options.common(copies, arbiter=has_witnesses),
         **volume_options.DURABILITY["synced"],
         **volume_options.PROFILES["general"],
+        homes.OPTION: homes.BEGIN,
     }
 
 
