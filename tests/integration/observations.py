@@ -27,6 +27,10 @@ def sums_by_name(files: int) -> str:
 
 def unseal(pool: Pool, name: str) -> None:
     """Rewrites a file, so that for a while no checksums notice a change of it on a brick."""
+    for node, (brick, _) in bricks(pool).items():
+        # A new brick's first pass seals a file however young it is.
+        has_passed = f"grep -cs '\"verified\": *[0-9]' {brick}/.glusterfs/checksums/progress.json || true"
+        wait_for("the first pass has ended", lambda n=node, c=has_passed: pool.shell(n, c).strip() == "1")
     pool.shell(1, f"{MOUNT} head -c 20000 /dev/urandom | dd of=/run/t/{name} conv=fsync status=none")
     all_well(pool)
 
