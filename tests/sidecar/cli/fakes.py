@@ -33,6 +33,8 @@ class Nodes:
         """By node, the entries that GlusterFS says are in split-brain: paths by GFID."""
         self.silent = set[int]()
         self.says = "Healed {}.\n"
+        self.damaged = set[str]()
+        """The paths whose heal fails, although GlusterFS says that it has healed them."""
         self.healed = list[tuple[str, ...]]()
 
     def execute(self, pod: str, container: str, words: tuple[str, ...], seconds: float) -> str:
@@ -48,6 +50,11 @@ class Nodes:
         if words[-1] == "split-brain":
             return f"a warning\n{self.heal_info()}"
         self.healed.append(words[words.index("volume") :])
+        if self.says.startswith("Healed") and words[-1] not in self.damaged:
+            self.listed = {
+                node: {gfid: path for gfid, path in files.items() if words[-1] not in (path, f"gfid:{gfid}")}
+                for node, files in self.listed.items()
+            }
         return self.says.format(words[-1])
 
     def list_entry(self, path: str) -> None:

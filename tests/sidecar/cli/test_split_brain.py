@@ -107,6 +107,7 @@ def test_discarded_versions_are_backed_up_before_the_heal(nodes: Nodes) -> None:
 
 
 def test_a_retry_does_not_overwrite_the_first_backup(nodes: Nodes) -> None:
+    nodes.damaged = {"/a/report"}
     settle(nodes, "/a/report", 3)
     nodes.write(4, "a/report", "three")
     with pytest.raises(Unavailable, match="is there already"):
@@ -130,6 +131,13 @@ def test_a_refusal_quotes_the_glusterfs_error(nodes: Nodes) -> None:
     nodes.says = "Healing {} failed: File not in split-brain.\nVolume heal failed.\n"
     with pytest.raises(Unavailable, match="File not in split-brain"):
         settle(nodes, "/a/report", 3)
+
+
+def test_a_file_that_stays_in_split_brain_is_not_called_settled(nodes: Nodes, capsys) -> None:
+    nodes.damaged = {"/a/report"}
+    listed, _ = split_brain.list_split_brain(nodes, VIEW)
+    assert split_brain.settle_all(nodes, VIEW, listed, frozenset({3})) != 0
+    assert "NOT settled after all: the chosen version of /a/report" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("node", [1, 7])

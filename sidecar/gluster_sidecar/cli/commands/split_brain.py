@@ -273,16 +273,23 @@ def _other_names(entry: Entry) -> list[str]:
 def settle_all(source: Source, view: View, some: Sequence[tuple[Set, str]], nodes: frozenset[int]) -> int:
     """Goes on past entries that cannot be settled, and returns the exit code. Raises Unavailable for a single
     entry."""
-    left = 0
+    left, files = 0, set[tuple[int, str]]()
     for entry in in_batches(source, some):
         try:
             for line in settle(source, view, entry, nodes):
                 print_lines(line)  # print at once: copying a large file takes long
+            if entry.kinds == {"file"}:
+                files.add((entry.one.number, entry.name))
         except Unavailable as error:
             if len(some) == 1:
                 raise
             left += 1
             print_lines(f"NOT settled: {error}")
+    # GlusterFS also reports a heal as done if it could not read the chosen copy.
+    for one, name in list_split_brain(source, view)[0] if files else ():
+        if (one.number, name) in files:
+            left += 1
+            print_lines(f"NOT settled after all: the chosen version of {name} may be damaged. Keep another")
     if left:
         print_lines(f"{left} of {len(some)} entries are not settled")
     return UNKNOWN if left else 0
