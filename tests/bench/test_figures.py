@@ -39,11 +39,9 @@ def test_each_mean_counts_all_rows_of_its_table():
             assert rows.pop(MEAN) == pytest.approx(geometric_mean(rows.values()), abs=0.01)
 
 
-def test_the_readme_gives_the_means_of_all_programs():
-    direct, _ = tables(PERFORMANCE, "files a second, in a tree")
-    headlines = re.findall(r"([\d.]+) times as fast as on (\w+)", (CHECKOUT / "README.md").read_text())
-    assert headlines
-    for figure, base in headlines:
-        rows = ratios(direct, "ours", base)
-        mean = geometric_mean(rows[program] for program in ALL_PROGRAMS)
-        assert float(figure) == pytest.approx(mean, abs=0.01)  # the table's rates are rounded
+def test_the_readme_gives_the_mean_of_all_programs_on_the_default_stack():
+    (table,) = tables(PERFORMANCE, "| the default stack |")
+    (figure,) = re.findall(r"([\d.]+) times as fast", (CHECKOUT / "README.md").read_text())
+    rows = ratios(table[:-1], "the default stack", "MooseFS with two copies")
+    mean = geometric_mean(rows[program] for program in ALL_PROGRAMS)
+    assert float(figure) == pytest.approx(mean, abs=0.01)  # the table's rates are rounded

@@ -28,7 +28,8 @@ from gluster_sidecar.csi.holder import bind_mount
 from gluster_sidecar.csi.holder.fuse_client import Client
 from gluster_sidecar.csi.holder.targets import client_options
 
-CLAIM_BYTES: Final = 5 << 30
+CLAIM_BYTES: Final = 2 << 30
+"""Less than half of a disk, or the claim would get no home."""
 PLACE: Final = Path("/run/clients")
 PATIENCE_SECONDS: Final = 60
 
